@@ -171,4 +171,8 @@ export const FOUND_BUGS: readonly FoundBug[] = [
     seed: 340282,
     bug: "the simulator overlooked that a replica can take only the first entries of an append",
   },
+  {
+    seed: 4000188,
+    bug: "two voters promised their votes and then ignored the request for them, each in other terms, so that nobody ever won",
+  },
 ];

@@ -166,17 +166,21 @@ export class TermRaises {
     this.#electionTicks = electionTicks;
   }
 
-  /** Whether `from` may raise the term now; if so, it is counted. */
-  take(from: ReplicaId, tick: number, isServed: boolean): boolean {
+  /** Whether `from` may raise the term now. */
+  allows(from: ReplicaId, tick: number, isServed: boolean): boolean {
+    const raiser = this.#raisers.get(nodeOfReplica(from));
+    if (raiser === undefined) return true;
+    const isRested = !isServed && tick - raiser.lastTick >= LEADERLESS_PAUSE * this.#electionTicks;
+    return isRested || raiser.paidTick - tick <= (AT_ONCE - 1) * SERVED_PRICE * this.#electionTicks;
+  }
+
+  /** Counts that `from` has raised the term. */
+  count(from: ReplicaId, tick: number): void {
     const node = nodeOfReplica(from);
-    const { lastTick, paidTick } = this.#raisers.get(node) ?? { lastTick: tick, paidTick: tick };
     const price = SERVED_PRICE * this.#electionTicks;
-    const owed = Math.max(0, paidTick - tick);
-    const isRested = !isServed && tick - lastTick >= LEADERLESS_PAUSE * this.#electionTicks;
-    if (owed > (AT_ONCE - 1) * price && !isRested) return false;
+    const owed = Math.max(0, (this.#raisers.get(node)?.paidTick ?? tick) - tick);
     const owes = Math.min(owed + price, AT_ONCE * price);
     this.#raisers.set(node, { lastTick: tick, paidTick: tick + owes });
-    return true;
   }
 
   /** Uses up all raises of `from`. */

@@ -422,6 +422,21 @@ test("a leader that is disowned gets no vote for some elections' time, and then 
   expect(asks(B, 99)).toBe(true);
 });
 
+test("a pre-vote is not granted while the request for the vote itself would be ignored", () => {
+  const subject = new Subject();
+  const isGranted = (preVote: boolean) => {
+    const term = asTerm(subject.node.state.term + 1);
+    const log = { lastIndex: asLogIndex(9), lastTerm: asTerm(1) };
+    subject.node.step({ kind: "voteRequest", ...TO_A, term, preVote, transfer: false, ...log });
+    return subject.take().some((said) => said.kind === "voteResponse" && said.granted);
+  };
+  const answers = Array.from({ length: 200 }, () => {
+    subject.node.tick();
+    return [isGranted(true), isGranted(false)].join();
+  });
+  expect(new Set(answers)).toEqual(new Set(["true,true", "false,false"]));
+});
+
 test("a leader can hand over to one it disowned long ago", () => {
   const subject = new Subject();
   subject.node.step(append(2, [1, 1], []));

@@ -26,6 +26,12 @@ export function stepMessage(raft: RaftState, message: Message): void {
 
 /** Handles the later term of a message. False if the message needs no further handling. */
 function adoptTerm(raft: RaftState, message: Message): boolean {
+  if (message.kind === "voteResponse" && message.preVote && message.granted) {
+    handleVoteResponse(raft, message);
+    return false;
+  }
+  // This holds for pre-votes, too. A candidate that got them, and then no votes, would begin term after term in vain.
+  if (!raft.termRaises.allows(message.from, raft.tick, raft.isServed)) return false;
   if (message.kind === "voteRequest") {
     if (sticksToLeader(raft, message)) return false;
     if (message.preVote) {
@@ -33,11 +39,7 @@ function adoptTerm(raft: RaftState, message: Message): boolean {
       return false;
     }
   }
-  if (message.kind === "voteResponse" && message.preVote && message.granted) {
-    handleVoteResponse(raft, message);
-    return false;
-  }
-  if (!raft.termRaises.take(message.from, raft.tick, raft.isServed)) return false;
+  raft.termRaises.count(message.from, raft.tick);
   const isFromLeader =
     message.kind === "append" || message.kind === "heartbeat" || message.kind === "snapshotOffer";
   const term = Math.min(message.term, raft.term + TERM_RISE_MAX) as Term;
