@@ -25,6 +25,7 @@ import {
   memberListCodec,
   nameOfShard,
   removalVote,
+  type SystemState,
 } from "../domain/system/index.ts";
 import type { Answers, Component } from "../ports/index.ts";
 import { decideReplicas } from "../runtime/membership/index.ts";
@@ -194,7 +195,8 @@ export class Departure implements Component {
     if (member !== undefined && member.state !== "removing") {
       const { approvals, needed } = removalVote(state, node);
       const votes = { approvals: approvals.length, needed };
-      return { node, isRemoved: false, isVoting: true, ...votes, lost: [], token: null };
+      const nothing = { lost: [], token: null, endedTokens: [] };
+      return { node, isRemoved: false, isVoting: true, ...votes, ...nothing };
     }
     const token = await this.#withdraw(tokenId);
     const endMs = clock.monotonicMs() + REMOVAL_TIMEOUT_MS;
@@ -206,7 +208,8 @@ export class Departure implements Component {
     for (const [name, { group }] of held) {
       if ((await unlessRefused(keeper.standingOf(group, node))) === "alone") lost.push(name);
     }
-    return { node, isRemoved: true, isVoting: isVoting(), approvals: 0, needed: 0, lost, token };
+    const effects = { lost, token, endedTokens: clientTokensOf(state, node, clock.wallMs()) };
+    return { node, isRemoved: true, isVoting: isVoting(), approvals: 0, needed: 0, ...effects };
   }
 
   /** Revokes a removed node's join token, which may admit it again with a new key. Returns its id if that is forbidden. */
@@ -216,6 +219,14 @@ export class Departure implements Component {
     if (token?.kind !== "join" || token.usesLeft === 0) return null;
     return (await unlessRefused(system.ask("withdrawToken", { id }))) === null ? id : null;
   }
+}
+
+/** The ids of the tokens for clients that a node has made, and that were neither revoked nor have expired. */
+function clientTokensOf({ tokens }: SystemState, node: NodeId, nowMs: number): string[] {
+  return [...tokens].flatMap(([id, token]) => {
+    const isOfNode = token.kind === "sql" && token.sponsor === node && !token.isRevoked;
+    return isOfNode && (token.expiresAtMs ?? Number.POSITIVE_INFINITY) > nowMs ? [id] : [];
+  });
 }
 
 /** Explains why the request to leave failed. `silent` is the text of `#silentAmong`. */

@@ -44,6 +44,11 @@ export interface GroupLog {
    * logged.
    */
   handOver(reason: string, to?: NodeId): void;
+  /**
+   * For some seconds this replica neither follows `node` nor votes for it, as if it had crashed. Its votes for others
+   * still count. The reason is logged.
+   */
+  shun(node: NodeId, reason: string): void;
 }
 
 export interface StateMachine {

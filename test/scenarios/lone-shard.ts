@@ -47,6 +47,7 @@ export function idleLog(leader: NodeId | null): GroupLog {
     entryAt: () => null,
     compact: () => undefined,
     handOver: () => undefined,
+    shun: () => undefined,
   };
 }
 

@@ -256,6 +256,7 @@ export class ReplicatedShards {
       entryAt: (index) => this.#entries[index - 1] ?? null,
       compact: () => undefined,
       handOver: () => this.#handOver(node),
+      shun: () => undefined,
     };
   }
 

@@ -34,6 +34,7 @@ class ImmediateLog implements GroupLog {
   entryAt = () => null;
   compact = () => undefined;
   handOver = () => undefined;
+  shun = () => undefined;
 
   propose = (payload: Uint8Array) => {
     const index = asLogIndex(++this.#last);

@@ -79,6 +79,7 @@ function immediateLog(): GroupLog & { machine: StateMachine | null } {
     entryAt: () => null,
     compact: () => undefined,
     handOver: () => undefined,
+    shun: () => undefined,
     propose: (payload) => {
       const index = asLogIndex(++last);
       queueMicrotask(() => log.machine?.apply([{ index, term, kind: "command", payload }]));

@@ -116,6 +116,7 @@ function checkedGroupLog(log: GroupLog, group: GroupId, machine: Machine, world:
     entryAt: (index) => log.entryAt(index),
     compact: (durableIndex) => log.compact(durableIndex),
     handOver: (reason, to) => log.handOver(reason, to),
+    shun: (node, reason) => log.shun(node, reason),
   };
 }
 
@@ -182,7 +183,8 @@ function checkedHandler(
     },
     request: (from, method, payload) => {
       const honest = (what: string, how: Uint8Array) => handler.request(from, what, how);
-      const { forger, node } = machine;
+      const { falseLead, forger, node } = machine;
+      if (falseLead !== null && method === "system/lead") return falseLead();
       const asking = world.machines.find((one) => one.node === from);
       const isLying = forger !== null && asking?.process?.members?.knowsEqualOf(node) === true;
       return isLying ? forger.answer(method, payload, honest) : honest(method, payload);

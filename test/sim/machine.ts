@@ -80,6 +80,8 @@ export class Machine {
   isBlindToClock = false;
   /** Set if this machine lies about the network's records. */
   forger: Forger | null = null;
+  /** If set, this is what it does as the leader of `system` with the commands of others. See `Tyrant`. */
+  falseLead: (() => Promise<Uint8Array>) | null = null;
   /** How often its replicas started again as new ones. */
   #lifeCount = 0;
   /** An earlier copy of its disks. */

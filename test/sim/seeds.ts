@@ -171,6 +171,8 @@ export const FOUND_BUGS: readonly FoundBug[] = [
     seed: 340282,
     bug: "the simulator overlooked that a replica can take only the first entries of an append",
   },
+  { seed: 99, bug: "a hostile leader held back its own removal for ever" },
+  { seed: 115, bug: "a node believed a hostile leader's word that its command was applied" },
   {
     seed: 4000188,
     bug: "two voters promised their votes and then ignored the request for them, each in other terms, so that nobody ever won",

@@ -17,6 +17,7 @@ import { rot } from "./actors/rot.ts";
 import { Sharder } from "./actors/sharder.ts";
 import { Stranger } from "./actors/stranger.ts";
 import { TwoSides } from "./actors/two-sides.ts";
+import { Tyrant } from "./actors/tyrant.ts";
 import { Client, type Gateway } from "./actors/workload.ts";
 import { LIST } from "./checks/committed-content.ts";
 import { judge } from "./checks/history.ts";
@@ -194,6 +195,10 @@ class Run {
   async #breakApart(client: Client, operator: Operator): Promise<void> {
     const { growing, plan, violation } = this.#world;
     if (growing === null || violation !== null) return;
+    if (hasTyrant(plan.seed)) {
+      await new Tyrant(this.#world, growing).act();
+      await this.#allSettle(operator, growing);
+    }
     const isStruck = meetsAgain(plan.seed)
       ? await new TwoSides(this.#world, growing, client).strike(operator)
       : await new QuorumLoss(this.#world, growing, client).strike();
@@ -392,6 +397,11 @@ function hasShards({ growing, plan }: World): boolean {
 /** Half of those with shards have files, too. */
 function hasFiles(world: World): boolean {
   return hasShards(world) && world.plan.seed % 32 >= 24;
+}
+
+/** In a quarter of the growing networks the leader turns hostile before that end. */
+function hasTyrant(seed: number): boolean {
+  return seed % 128 >= 96;
 }
 
 /** Half of the growing networks are split at the end; the others lose their quorum. */

@@ -4,7 +4,7 @@
  * with --undo.
  */
 
-import { errorCodeOf, MyceliumError } from "../../base/index.ts";
+import { errorCodeOf, MyceliumError, unlessRefused } from "../../base/index.ts";
 import type { LocalClient } from "../../client/index.ts";
 import type { Answer, Status } from "../../domain/api/index.ts";
 import { startInBackground, untilStopped } from "../background.ts";
@@ -20,7 +20,6 @@ import {
   stateDirectoryOf,
 } from "../state-directory.ts";
 import { isConfirmed, type Terminal } from "../terminal.ts";
-import { sqlTokensOf } from "./node.ts";
 
 type Consent = Readonly<Record<"abandon" | "wipe" | "yes", boolean>>;
 
@@ -188,4 +187,13 @@ async function undo(
   } else hints.push(`Next: \`${startCommand(state, args.state)}\` starts it.`);
   const text = "The node is back as it was when it left";
   return status ?? { json: { broughtBack: true }, text, hints };
+}
+
+/** The valid SQL tokens that a node has made, as the beginning of a sentence; null if there are none. */
+async function sqlTokensOf(client: LocalClient, node: string): Promise<string | null> {
+  const known = await unlessRefused(client.ask("GET /v1/tokens"));
+  const made = (known?.tokens ?? []).filter(
+    (one) => one.node === node && one.kind === "sql" && one.state === "valid",
+  );
+  return made.length === 0 ? null : `SQL tokens ${made.map(({ id }) => id).join(", ")}`;
 }

@@ -1,7 +1,6 @@
 /** `mycelium node list`, `remove` and `rekey`. */
 
-import { calledNode, unlessRefused } from "../../base/index.ts";
-import type { LocalClient } from "../../client/index.ts";
+import { calledNode } from "../../base/index.ts";
 import type { Status } from "../../domain/api/index.ts";
 import { wholeNodeId } from "../arguments.ts";
 import { command, commandGroup, EXIT, STATE_ARG } from "../command.ts";
@@ -53,9 +52,8 @@ const removeCommand = command({
       const question = `${running.name} is running. Remove it? Its key can never join again.`;
       if (!(await isConfirmed(terminal, "remove it", question, "--yes"))) return EXIT.failed;
     }
-    const ended = await sqlTokensOf(client, wanted);
     const answer = await client.ask("DELETE /v1/nodes/{node}", { node: wanted });
-    const { approvals, isRemoved, isVoting, lost, needed, node, token } = answer;
+    const { approvals, endedTokens, isRemoved, isVoting, lost, needed, node, token } = answer;
     if (!isRemoved) {
       const all = [status.node, ...status.peers];
       const others = status.peers.filter(
@@ -87,7 +85,11 @@ const removeCommand = command({
         `It can still join anew with the token it had: run \`mycelium token revoke ${token}\` on the node that made it.`,
       );
     }
-    if (ended !== null) hints.push(`${ended} no longer work, because it made them: make new ones.`);
+    if (endedTokens.length > 0) {
+      hints.push(
+        `The tokens ${endedTokens.join(", ")} no longer work, because it made them: make new ones.`,
+      );
+    }
     const isValidator = status.peers.some(({ id, role }) => id === node && role === "validator");
     hints.push(
       `If somebody else has its disk, replace the secrets of the network that are on it: \`mycelium node rekey\`${isValidator ? " and `mycelium ca --replace`" : ""}`,
@@ -136,15 +138,6 @@ export const nodeCommand = commandGroup("node", "List, drain and remove the netw
   removeCommand,
   rekeyCommand,
 ]);
-
-/** The valid SQL tokens that a node has made, as the beginning of a sentence; null if there are none. */
-export async function sqlTokensOf(client: LocalClient, node: string): Promise<string | null> {
-  const known = await unlessRefused(client.ask("GET /v1/tokens"));
-  const made = (known?.tokens ?? []).filter(
-    (one) => one.node === node && one.kind === "sql" && one.state === "valid",
-  );
-  return made.length === 0 ? null : `SQL tokens ${made.map(({ id }) => id).join(", ")}`;
-}
 
 function nodesOf({ node, listen, peers }: Status) {
   const { uptimeMs: _, state, ...self } = node;

@@ -332,7 +332,11 @@ export class Consensus {
     const hosted = this.#groups.get(group);
     if (hosted === undefined) return;
     const { isRemoving, mayVote } = this.#options;
-    const rights = { isRemoving: isRemoving?.(from) === true, mayVote: mayVote?.(from) !== false };
+    const rights = {
+      isRemoving: isRemoving?.(from) === true,
+      isShunned: hosted.shuns(from),
+      mayVote: mayVote?.(from) !== false,
+    };
     if (!isAccepted(from, message, hosted.node.state, rights)) {
       this.#options.metrics.count("mycelium_raft_refused_total", 1, { code: "FORBIDDEN" });
       return;

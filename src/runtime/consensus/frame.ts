@@ -144,6 +144,14 @@ const OF_EVERY_REPLICA: ReadonlySet<Message["kind"]> = new Set([
  */
 const NEEDED_ELECTIONS = 4;
 
+interface SenderRights {
+  /** See `ConsensusOptions`. */
+  readonly mayVote: boolean;
+  readonly isRemoving: boolean;
+  /** See `GroupLog.shun`. */
+  readonly isShunned: boolean;
+}
+
 /**
  * Whether a replica accepts a message. Raft trusts all voters (thesis 2.1: no Byzantine faults), but no other member may lead
  * a group or ask for votes, unless this replica may lag behind a change of members. A later term is only believed of
@@ -151,22 +159,34 @@ const NEEDED_ELECTIONS = 4;
  */
 export function isAccepted(
   from: NodeId,
-  { kind, term }: Message,
+  message: Message,
   state: RaftNode["state"],
-  { isRemoving, mayVote }: { readonly isRemoving: boolean; readonly mayVote: boolean },
+  { isRemoving, isShunned, mayVote }: SenderRights,
 ): boolean {
-  const isTrusted = mayVote && !isRemoving;
+  const { kind, term } = message;
+  const isTrusted = mayVote && !isRemoving && !isShunned;
   if (OF_EVERY_REPLICA.has(kind) && (isTrusted || term <= state.term)) return true;
-  if (isRemoving && term > state.term && state.leaderlessElections < NEEDED_ELECTIONS) return false;
+  // A granted pre-vote has a later term, but does not begin it.
+  const isVote = message.kind === "voteResponse" && (term <= state.term || isPromise(message));
+  if (isShunned && !isVote) return false;
+  // A claim to lead the term in which others stand would end their election, too.
+  const isClaim = !isVote && (term > state.term || (term === state.term && !leads(from, state)));
+  if (isRemoving && isClaim && state.leaderlessElections < NEEDED_ELECTIONS) return false;
   return (isTrusted && state.mayLag) || (mayVote && isVoterFor(from, state));
 }
 
+function isPromise({ granted, preVote }: MessageOf<"voteResponse">): boolean {
+  return preVote && granted;
+}
+
+function leads(node: NodeId, { leader }: RaftNode["state"]): boolean {
+  return leader !== null && nodeOfReplica(leader) === node;
+}
+
 /** Whether the member leads this replica, or votes in a configuration that may be in force. New replicas know none yet. */
-function isVoterFor(
-  from: NodeId,
-  { commitIndex, configuration, configurations, leader }: RaftNode["state"],
-): boolean {
-  if (leader !== null && nodeOfReplica(leader) === from) return true;
+function isVoterFor(from: NodeId, state: RaftNode["state"]): boolean {
+  const { commitIndex, configuration, configurations } = state;
+  if (leads(from, state)) return true;
   const known = configurations.from(commitIndex).flatMap((one) => [...one.voters, ...one.outgoing]);
   return (
     configuration.voters.length === 0 ||

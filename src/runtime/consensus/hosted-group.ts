@@ -48,6 +48,9 @@ const READY_POLLS_MAX = 500;
 /** A leader that is not ready after so many election timeouts hands over. */
 const UNREADY_ELECTIONS_MAX = 8;
 
+/** A node is shunned for so many election timeouts, and no longer, because maybe only its log can win. */
+const SHUNNED_ELECTIONS = 16;
+
 export interface GroupHost extends Pick<Host, "clock" | "logger"> {
   readonly logStore: LogStore;
   readonly settings: ConsensusSettings;
@@ -79,6 +82,7 @@ export class HostedGroup implements GroupLog {
   #readyPolls = 0;
   /** When this replica was last ready as a leader, or did not lead. */
   #readyAtMs: number;
+  #shunned: { readonly node: NodeId; readonly untilMs: number } | null = null;
 
   constructor(host: GroupHost, id: GroupId, node: RaftNode) {
     this.#host = host;
@@ -169,6 +173,17 @@ export class HostedGroup implements GroupLog {
     this.#logger.info("handing leadership over", { reason, refusal });
   }
 
+  shun(node: NodeId, reason: string): void {
+    if (this.isClosed) return;
+    const { clock, settings } = this.#host;
+    const untilMs = clock.monotonicMs() + SHUNNED_ELECTIONS * settings.electionMs;
+    this.#shunned = { node, untilMs };
+    this.#host.wake(this);
+    const { leader } = this.node.state;
+    if (leader !== null && nodeOfReplica(leader) === node) this.node.unreachable(leader);
+    this.#logger.warn("not following a node for some seconds", { node, reason });
+  }
+
   /** Makes this replica support another leader than that of `term`. */
   disown(term: Term, reason: string): void {
     if (this.isClosed) return;
@@ -235,6 +250,10 @@ export class HostedGroup implements GroupLog {
     const isReady = this.node.state.role !== "leader" || this.#leadership.ready;
     const isWaiting = !this.#reads.isEmpty || this.#change.isActive || this.node.isApplying;
     return isReady && !isWaiting && this.#installed === null;
+  }
+
+  shuns(node: NodeId): boolean {
+    return this.#shunned?.node === node && this.#host.clock.monotonicMs() < this.#shunned.untilMs;
   }
 
   /** Passes a message to the replica. */

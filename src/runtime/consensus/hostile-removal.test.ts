@@ -4,6 +4,7 @@ import { FrameWriter } from "./frame.ts";
 import {
   configurationOf,
   GROUP,
+  kill,
   startThree,
   stopAll,
   type TestNode,
@@ -55,3 +56,36 @@ test.each(["the leader", "a follower"])(
     expect(world.nowMs - startMs).toBeLessThan(2_000);
   },
 );
+
+test.each(["shunned", "being removed"])(
+  "a leader that is %s cannot stay by claiming each term in which others stand",
+  async (how) => {
+    const world = new World();
+    const { followers, leader } = await startThree(world);
+    world.silenced.add(leader.id);
+    if (how === "being removed") world.removing.add(leader.id);
+    for (const { consensus, machine } of followers) {
+      if (how === "shunned") machine.log.shun(leader.id, "a test");
+      else consensus.disown(GROUP, machine.log.leadership().term, "a test");
+    }
+    // Its claim reaches a candidate before any vote does.
+    const deliver = world.deliver.bind(world);
+    world.deliver = (from, to, payload) => {
+      const node = followers.find(({ id }) => id === from);
+      if (node?.consensus.groupStatus(GROUP)?.role === "candidate") {
+        setImmediate(() => depose(node, leader, node.machine.log.leadership().term));
+      }
+      return deliver(from, to, payload);
+    };
+    expect(await world.until(() => followers.some((node) => node.leads), 2_000)).toBe(true);
+  },
+);
+
+test("a shunned node's vote still elects another one", async () => {
+  const world = new World();
+  const { followers, leader } = await startThree(world);
+  const [other, dead] = followers as [TestNode, TestNode];
+  kill(world, dead);
+  other.machine.log.shun(leader.id, "a test");
+  expect(await world.until(() => other.leads, 5_000)).toBe(true);
+});

@@ -27,6 +27,7 @@ import {
   signCommand,
 } from "../../domain/system/index.ts";
 import type { Clock, SnapshotMeta, StateMachine, SystemService } from "../../ports/index.ts";
+import { LeaderRemoval } from "./leader-removal.ts";
 import { notLeader, type SystemOptions, SystemReplica } from "./replica.ts";
 import {
   differing,
@@ -258,6 +259,7 @@ export class ReplicatedSystem implements SystemService {
   readonly #options: SystemOptions;
   readonly #replica: SystemReplica;
   readonly #search: LeaderSearch;
+  readonly #removal: LeaderRemoval;
   #last: Promise<unknown> = Promise.resolve();
   #lastSeq = 0;
 
@@ -265,6 +267,7 @@ export class ReplicatedSystem implements SystemService {
     this.#options = options;
     this.#replica = replica;
     this.#search = new LeaderSearch({ ...options, limits: LIMITS }, replica);
+    this.#removal = new LeaderRemoval(options, replica);
   }
 
   state(): SystemState {
@@ -284,7 +287,7 @@ export class ReplicatedSystem implements SystemService {
   }
 
   ask<T extends CommandType>(type: T, said: Said<T>): Promise<SystemState> {
-    const asked = this.#last.then(() => this.relay(this.#signed(type, said)));
+    const asked = this.#last.then(() => this.#askNow(type, said));
     this.#last = asked.catch(() => {});
     return asked;
   }
@@ -323,6 +326,18 @@ export class ReplicatedSystem implements SystemService {
     return verdict.state === replica.state ? replica.applied.value : replica.propose(command);
   }
 
+  /** Only this node's own state shows that its command was applied, because a hostile leader can say anything. */
+  async #askNow<T extends CommandType>(type: T, said: Said<T>): Promise<SystemState> {
+    const command = this.#signed(type, said);
+    const state = await this.relay(command);
+    if (lastSeqOf(state, this.#options.key.nodeId) >= this.#lastSeq) return state;
+    throw new MyceliumError(
+      "OUTCOME_UNKNOWN",
+      `Cannot ${actionOf(command)}: the leader says that it was done, but the network's records do not show it; ` +
+        `if that happens again, remove the leader with \`mycelium node remove ${this.#replica.leader ?? "NAME"}\``,
+    );
+  }
+
   /** Signs a command with a number above all earlier ones, even if the clock went back or the state was restored. */
   #signed<T extends CommandType>(type: T, said: Said<T>): SignedPart {
     const { clock, key, network } = this.#options;
@@ -336,6 +351,7 @@ export class ReplicatedSystem implements SystemService {
     const { leader } = this.#replica;
     if (leader === null) throw notLeader();
     if (leader === key.nodeId) return this.lead(command);
+    if (this.#removal.concerns(command, leader)) return this.#removal.insist(command, leader);
     const method = methodOf(group, "lead");
     return indexCodec.decode(
       await peers.request(leader, method, partCodec.encode(command), FORWARD_TIMEOUT_MS),

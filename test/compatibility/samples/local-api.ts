@@ -285,6 +285,7 @@ export const localApiSamples: readonly Sample[] = [
     needed: 2,
     lost: [],
     token: null,
+    endedTokens: [],
   }),
   api("drain request", REQUESTS["POST /v1/nodes/{node}/drain"].body, { forMs: 7_200_000 }),
   api("duties answer", REQUESTS["GET /v1/nodes/{node}/duties"].answer, {
