@@ -127,6 +127,8 @@ async function isAgreed(
     }
     throw usage("nobody is there to be asked", survey);
   }
+  // People run the same command on each node that is left. Those that follow give up nobody themselves.
+  if (survey.step === "follow" && survey.lost.length === 0) return true;
   const named = (args.without ?? "").split(",").filter((word) => word !== "");
   const isNamed = (id: NodeId) =>
     named.some((word) => word === nameOf(survey, id) || id.endsWith(word));

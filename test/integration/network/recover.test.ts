@@ -101,7 +101,7 @@ test(
     await second.kill("SIGTERM");
 
     await step(learner, "follow");
-    expect(await recover(learner, "--yes")).toMatchObject({ status: 0 });
+    expect(await recover(learner, "--yes", "--without", without)).toMatchObject({ status: 0 });
     await until("the follower's vote", async () => (await learner.status()).node.voteWeight > 0);
     expect(await rowCount(learner)).toBe(ROWS + 1);
     expect(readdirSync(learner.state).filter((name) => name.includes(".dropped-"))).toHaveLength(1);
