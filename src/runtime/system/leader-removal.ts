@@ -62,8 +62,11 @@ export class LeaderRemoval {
     if (!verdict.ok) throw refusalOf(command, verdict);
     if (verdict.state === this.#replica.state) return applied.value;
     log.shun(leader, "it does not carry out its own removal");
-    const message = "Cannot remove the leader: it does not carry that out, and no other leads yet";
-    throw new MyceliumError("OUTCOME_UNKNOWN", message);
+    throw new MyceliumError(
+      "OUTCOME_UNKNOWN",
+      "Cannot remove the leader: it leads and does not carry that out, and the others cannot elect a new leader without it, " +
+        "in which case only switching it off and `mycelium recover` help",
+    );
   }
 
   #isOpen(command: SignedPart): boolean {

@@ -306,7 +306,8 @@ export class ReplicatedSystem implements SystemService {
         if (!(error instanceof MyceliumError) || error.details["isRule"] === true) throw error;
         if (error.code !== "NO_QUORUM" && !isRetried(error.code)) throw error;
         isUncertain ||= mayHaveRun(error);
-        last = error;
+        // That there is no leader now says less than why the last one did not do it.
+        if (last === null || error.code !== "NOT_LEADER") last = error;
       }
       await this.#search.mayHaveChanged();
     } while (this.#search.mayRetry(deadlineMs));
