@@ -1,9 +1,11 @@
 import { expect, test } from "bun:test";
 import { errorCodeOf, messageOf } from "../../base/index.ts";
-import { genesisState } from "../../domain/system/index.ts";
+import { genesisState, signCommand } from "../../domain/system/index.ts";
 import { keyOf, networkOf } from "../../domain/system/testing/system-world.ts";
 import type { SystemOptions, SystemReplica } from "./replica.ts";
-import { ReplicatedSystem } from "./system.ts";
+import { partCodec } from "./rpc.ts";
+import type { SavedState } from "./saved-state.ts";
+import { ReplicatedSystem, System } from "./system.ts";
 
 test("a rule's refusal is told at once, whatever its code", async () => {
   const key = keyOf(1);
@@ -34,4 +36,22 @@ test("a rule's refusal is told at once, whatever its code", async () => {
   const error = await Promise.race([asked, Bun.sleep(500).then(() => new Error("it is retried"))]);
   expect(messageOf(error)).toContain("32 holders of one file");
   expect([errorCodeOf(error), judged]).toEqual(["OVERLOADED", 2]);
+});
+
+test("no member can use up the commands of another one by having it pass on its own", async () => {
+  const [own, honest, hostile] = [keyOf(1), keyOf(2), keyOf(3)];
+  const network = networkOf([own]);
+  const clock = { monotonicMs: () => 0, after: () => ({ cancel: () => undefined }) };
+  const options = { group: "system", key: own, network, clock } as unknown as SystemOptions;
+  const system = new System(options, { found: null } as unknown as SavedState);
+  const send = (from: typeof own, verb: string, author: typeof own) => {
+    const command = signCommand(author, { network: network.id, seq: 1, type: "leave", said: {} });
+    const answer = system.handle(from.nodeId, `system/${verb}`, partCodec.encode(command));
+    return answer.catch(errorCodeOf);
+  };
+  for (let count = 0; count < 50; count++) await send(honest, "lead", hostile);
+  expect(await send(honest, "lead", hostile)).toBe("OVERLOADED");
+  // This node does not lead, which it only finds out for a command within the limit.
+  expect(await send(honest, "lead", honest)).toBe("NOT_LEADER");
+  expect(await send(hostile, "ask", own)).toBe("FORBIDDEN");
 });

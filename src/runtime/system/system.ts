@@ -1,7 +1,6 @@
 /** Shard `system` on one node: the service for the other parts of the node, and the answers to other replicas. */
 
 import {
-  calledBack,
   type GroupId,
   isRetried,
   LeaderSearch,
@@ -13,12 +12,13 @@ import {
   RateLimit,
   Rounds,
   reasonOf,
-  unlessRefused,
+  unlessMalformed,
 } from "../../base/index.ts";
 import type { SignedPart } from "../../domain/identity/index.ts";
 import {
   actionOf,
   type CommandType,
+  decodeCommand,
   lastSeqOf,
   refusalOf,
   type Said,
@@ -27,6 +27,7 @@ import {
   signCommand,
 } from "../../domain/system/index.ts";
 import type { Clock, SnapshotMeta, StateMachine, SystemService } from "../../ports/index.ts";
+import { Currency } from "./currency.ts";
 import { LeaderRemoval } from "./leader-removal.ts";
 import { notLeader, type SystemOptions, SystemReplica } from "./replica.ts";
 import {
@@ -64,6 +65,8 @@ export class System {
   readonly #currency: Currency;
   readonly #clock: Clock;
   readonly #commands = new RateLimit(COMMANDS_PER_SECOND_MAX);
+  /** Half as many, so that one member cannot use up what this node may pass on. */
+  readonly #asks = new RateLimit(COMMANDS_PER_SECOND_MAX / 2);
   /** When members may send the next large command, in monotonic milliseconds. */
   readonly #largeAgainAtMs = new Map<NodeId, number>();
   readonly #options: SystemOptions;
@@ -114,13 +117,17 @@ export class System {
   /** Throws MALFORMED, OVERLOADED, NOT_LEADER, the rule that forbids the command, and errors of reaching the leader. */
   async handle(from: NodeId, method: string, payload: Uint8Array): Promise<Uint8Array> {
     switch (method) {
-      case this.#method("lead"):
-        this.#countCommand(from, payload.length);
-        return indexCodec.encode(await this.#system.lead(partCodec.decode(payload)));
-      case this.#method("ask"):
-        this.#countCommand(from, payload.length);
-        await this.#system.relay(partCodec.decode(payload));
+      case this.#method("lead"): {
+        const command = partCodec.decode(payload);
+        this.#countCommand(from, command);
+        return indexCodec.encode(await this.#system.lead(command));
+      }
+      case this.#method("ask"): {
+        const command = partCodec.decode(payload);
+        this.#countAsk(from, command);
+        await this.#system.relay(command);
         return indexCodec.encode(this.#system.appliedIndex());
+      }
       case this.#method("marks"):
         return marksCodec.encode(this.#replica.marks());
       case this.#method("now"):
@@ -148,16 +155,23 @@ export class System {
     return COMPARE_MS;
   }
 
-  #countCommand(from: NodeId, sizeBytes: number): void {
+  /** What a node passes on for others is counted apart, so that they cannot keep it from sending its own commands. */
+  #countCommand(from: NodeId, command: SignedPart): void {
     const nowMs = this.#clock.monotonicMs();
+    const sizeBytes = command.payload.length;
     const isLarge = sizeBytes > SMALL_SIZE_BYTES;
     const mustWait = isLarge && nowMs < (this.#largeAgainAtMs.get(from) ?? 0);
-    if (this.#commands.admits(from, nowMs) && !mustWait) {
-      if (isLarge) this.#largeAgainAtMs.set(from, nowMs + sizeBytes / LARGE_BYTES_PER_MS);
-      return;
-    }
-    const message = `Cannot do this now: node ${from} asks too often; try again in a second`;
-    throw new MyceliumError("OVERLOADED", message);
+    const account = isLarge || authorOf(command) === from ? from : `${from} for others`;
+    if (!this.#commands.admits(account, nowMs) || mustWait) throw tooOften(from);
+    if (isLarge) this.#largeAgainAtMs.set(from, nowMs + sizeBytes / LARGE_BYTES_PER_MS);
+  }
+
+  /** Nothing is passed on that the leader would count as a command of this node. */
+  #countAsk(from: NodeId, command: SignedPart): void {
+    if (!this.#asks.admits(from, this.#clock.monotonicMs())) throw tooOften(from);
+    if (command.payload.length <= SMALL_SIZE_BYTES && authorOf(command) === from) return;
+    const message = "Cannot pass this command on: needed a small one of the node that asks";
+    throw new MyceliumError("FORBIDDEN", message);
   }
 
   #method(verb: SystemVerb): string {
@@ -165,86 +179,19 @@ export class System {
   }
 }
 
+/** The node that a command names as its author; null if it is malformed. The signature is not checked. */
+function authorOf({ payload }: SignedPart): NodeId | null {
+  return unlessMalformed(() => decodeCommand(payload).author);
+}
+
+function tooOften(node: NodeId): MyceliumError {
+  const message = `Cannot do this now: node ${node} asks too often; try again in a second`;
+  return new MyceliumError("OVERLOADED", message);
+}
+
 /** Log position of the saved state; null if there is none. */
 export function installedOf({ found }: SavedState): SnapshotMeta | null {
   return found?.meta ?? null;
-}
-
-/**
- * Whether this replica of `system` is up to date. Otherwise a node that was away could still answer removed members.
- * It is, from a strong read with the current leader until some seconds after that leader is lost. Without a quorum a
- * node uses the state that it has.
- */
-interface CurrencyOptions {
-  readonly clock: Clock;
-  readonly hasLeader: () => boolean;
-  /** A strong read. */
-  readonly confirm: () => Promise<unknown>;
-  /** How long this node has not been linked with a quorum; 0 while it is. */
-  readonly quorumUnseenMs: () => number;
-  readonly onCurrent: () => void;
-  readonly onFatal: (error: unknown) => void;
-}
-
-/** For how long the state counts as up to date after the leader was lost: the time of an election. */
-const KEPT_MS = 3_000;
-/** How long a request waits at most. */
-const WAIT_MS = 3_000;
-const AGAIN_MS = 100;
-
-class Currency {
-  readonly #options: CurrencyOptions;
-  readonly #startedAtMs: number;
-  readonly #waiting = new Set<() => void>();
-  #isConfirmed = false;
-  #isConfirming = false;
-  #lostAtMs = Number.NEGATIVE_INFINITY;
-
-  constructor(options: CurrencyOptions) {
-    this.#options = options;
-    this.#startedAtMs = options.clock.monotonicMs();
-  }
-
-  get isCurrent(): boolean {
-    return this.#isConfirmed || this.#options.clock.monotonicMs() - this.#lostAtMs < KEPT_MS;
-  }
-
-  /** Called when the leader has changed or was lost. */
-  look(): void {
-    const { clock, hasLeader, onFatal } = this.#options;
-    if (hasLeader()) {
-      if (!this.#isConfirmed && !this.#isConfirming) this.#confirm().catch(onFatal);
-    } else if (this.#isConfirmed) {
-      this.#isConfirmed = false;
-      this.#lostAtMs = clock.monotonicMs();
-    }
-  }
-
-  /** Resolves once the replica is up to date, or cannot be without a quorum. */
-  settled(): Promise<void> {
-    const { clock, quorumUnseenMs } = this.#options;
-    const isStarting = clock.monotonicMs() - this.#startedAtMs < WAIT_MS;
-    if (this.isCurrent || (quorumUnseenMs() > 0 && !isStarting)) return Promise.resolve();
-    const listen = (wake: () => void) => {
-      this.#waiting.add(wake);
-      return () => this.#waiting.delete(wake);
-    };
-    return calledBack(clock, listen, WAIT_MS);
-  }
-
-  async #confirm(): Promise<void> {
-    const { clock, confirm, hasLeader, onCurrent } = this.#options;
-    this.#isConfirming = true;
-    while (hasLeader() && !this.#isConfirmed) {
-      const state = await unlessRefused(confirm());
-      if (state !== null) this.#isConfirmed = hasLeader();
-      else await new Promise<void>((resolve) => clock.after(AGAIN_MS, resolve));
-    }
-    this.#isConfirming = false;
-    if (!this.#isConfirmed) return;
-    onCurrent();
-    for (const end of [...this.#waiting]) end();
-  }
 }
 
 // Shard `system` for the other parts of a node. Commands are sent to the leader, and sent again if it changes. That is

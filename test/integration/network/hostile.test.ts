@@ -197,7 +197,7 @@ test("a validator cannot keep others busy with the largest commands, or with que
   await until("the link", async () => (thief.link(node) === "up" ? true : null));
   const keep = (sizeBytes: number) => {
     const files = [{ path: "root.json", content: new Uint8Array(sizeBytes) }];
-    return thief.command(node, "keepRelease", { files });
+    return thief.command(node, "keepRelease", { files }, "lead");
   };
   expect(await keep(6_000_000)).toBe("answered");
   expect(await keep(6_000_001)).toBe("OVERLOADED");

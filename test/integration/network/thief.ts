@@ -113,10 +113,15 @@ export class Thief {
     }
   }
 
-  /** Sends a command to the network, signed with the thief's key. */
-  command<T extends CommandType>(node: Machine, type: T, said: Said<T>): Promise<string> {
+  /** Sends a command that is signed with the thief's key: to any node, or with "lead" to the leader. */
+  command<T extends CommandType>(
+    node: Machine,
+    type: T,
+    said: Said<T>,
+    verb: "ask" | "lead" = "ask",
+  ): Promise<string> {
     const command = { network: this.network.id, seq: ++this.#seq, type, said };
-    return this.ask(node, "system/ask", partCodec.encode(signCommand(this.key, command)));
+    return this.ask(node, `system/${verb}`, partCodec.encode(signCommand(this.key, command)));
   }
 
   async close(): Promise<void> {
