@@ -274,8 +274,14 @@ export class HttpServer {
     if (found === undefined) return noSuchRequest(request.method, path, here);
     const { body, forViewers, may, waitMs }: RequestRow = REQUESTS[found.name];
     let asker = { who: "the owner of the machine", mode: "owner" };
+    const token = request.headers.get("authorization");
+    const check = () => {
+      if (local || may === "anyone") return;
+      asker = this.#handlers.assertMay(may, token, address ?? (() => ""));
+    };
     const answer = async () => {
-      const question = { ...found.words, ...(body && { body: await bodyOf(request, body) }) };
+      const sent = body && { body: await bodyOf(request, body, check) };
+      const question = { ...found.words, ...sent };
       const note = (refusal: string) => {
         if (wanted === "GET" || may === "anyone") return;
         const from = { by: asker.who, address: address?.() ?? "" };
@@ -303,10 +309,6 @@ export class HttpServer {
         if (address !== undefined && body !== undefined) this.#admitBodyFrom(address());
         return await answer();
       }
-      const token = request.headers.get("authorization");
-      const check = () => {
-        if (!local) asker = this.#handlers.assertMay(may, token, address ?? (() => ""));
-      };
       // Until then a revoked token would still be valid.
       if (!local) await this.#handlers.settled();
       check();
@@ -360,9 +362,15 @@ export class HttpServer {
   }
 }
 
-async function bodyOf(request: Request, row: NonNullable<RequestRow["body"]>): Promise<unknown> {
-  if ("isLong" in row) return request.body ?? new Blob([]).stream();
+/** `check` throws once the token is no longer valid. The client decides when its body ends, and could wait until it was revoked. */
+async function bodyOf(
+  request: Request,
+  row: NonNullable<RequestRow["body"]>,
+  check: () => void,
+): Promise<unknown> {
+  if ("isLong" in row) return piecesWhileAllowed(request.body ?? new Blob([]).stream(), check);
   const bytes = await boundedBody(request, API_BODY_SIZE_MAX);
+  check();
   if (typeof row !== "function") return bytes;
   let json: unknown;
   try {
@@ -372,6 +380,16 @@ async function bodyOf(request: Request, row: NonNullable<RequestRow["body"]>): P
     throw new MyceliumError("MALFORMED", message, { cause: error });
   }
   return row(json, "the request");
+}
+
+function piecesWhileAllowed(body: ReadableStream<Uint8Array>, check: () => void) {
+  const checked = new TransformStream<Uint8Array, Uint8Array>({
+    transform: (piece, controller) => {
+      check();
+      controller.enqueue(piece);
+    },
+  });
+  return body.pipeThrough(checked);
 }
 
 function noSuchRequest(

@@ -4,7 +4,7 @@
  * Source: Hrana 3, "Cursor entries".
  */
 
-import { errorCodeOf, freeBytes, present, utf8 } from "../../base/index.ts";
+import { freeBytes, present, utf8 } from "../../base/index.ts";
 import {
   AS_LINES,
   type CursorEntry,
@@ -118,7 +118,7 @@ export async function openCursor(
       const { statement } = present(resolveSteps(stream, refs)[0], "the only step");
       if (kindOf(statement.sql).type === "read") {
         const snapshot = await stream.openSnapshot();
-        return new PieceReader(snapshot, statement, clock, limits).entries;
+        return new PieceReader(snapshot, statement, call, clock, limits).entries;
       }
     }
     for (const step of outcome.steps) {
@@ -149,6 +149,7 @@ class PieceReader {
   readonly entries: CursorEntries;
   readonly #snapshot: SqlTransaction;
   readonly #statement: Statement;
+  readonly #call: Call;
   readonly #clock: Clock;
   readonly #limits: GatewayLimits;
   #hasBegun = false;
@@ -158,9 +159,10 @@ class PieceReader {
   #wasIdle = false;
   #idle: Timer;
 
-  constructor(snapshot: SqlTransaction, statement: Statement, clock: Clock, limits: GatewayLimits) {
+  constructor(snapshot: SqlTransaction, statement: Statement, call: Call, clock: Clock, limits: GatewayLimits) {
     this.#snapshot = snapshot;
     this.#statement = { ...statement, inPieces: true };
+    this.#call = call;
     this.#clock = clock;
     this.#limits = limits;
     this.#idle = this.#untilIdle();
@@ -181,6 +183,7 @@ class PieceReader {
     if (this.#rows instanceof PackedRows) freeBytes(this.#rows.bytes);
     this.#rows = [];
     try {
+      this.#call.checkToken();
       const program = { steps: [{ statement: this.#statement, condition: null }] };
       const { steps } = await this.#snapshot.step(program, this.#limits.readDeadlineMs);
       const outcome = present(steps[0], "the outcome of an unconditional step");
@@ -193,7 +196,6 @@ class PieceReader {
       this.#hasBegun = true;
       return entriesOf(begin, rows);
     } catch (error) {
-      if (errorCodeOf(error) === undefined) throw error;
       return this.#last(encodeStepError(0, hranaErrorOf(error)));
     }
   }

@@ -43,6 +43,25 @@ describe("tokens", () => {
     expect(node.sql.calls).toEqual([]);
   });
 
+  test("a request whose body ends after the revocation of its token is refused", async () => {
+    const { readable: body, writable } = new TransformStream<Uint8Array>();
+    const init = { method: "POST", headers: { authorization: "Bearer rw" }, body };
+    const answer = node.gateway.handle(new Request("http://node/v3/pipeline", init), {
+      local: false,
+    });
+    node.revoke("rw");
+    await new Blob([JSON.stringify(ONE)]).stream().pipeTo(writable);
+    expect((await answer).status).toBe(401);
+    expect(node.sql.calls).toEqual([]);
+  });
+
+  test("a pipeline does not go on after the revocation of its token", async () => {
+    node.sql.arrived = () => node.revoke("rw");
+    const { results } = await node.pipeline([execute("SELECT 1"), execute("DELETE FROM t"), CLOSE]);
+    expect(results.map(({ error }) => error?.code)).toEqual([undefined, "UNAUTHORIZED", undefined]);
+    expect(node.sql.calls).toEqual(["read SELECT 1"]);
+  });
+
   test("the Unix socket needs none", async () => {
     const request = new Request("http://node/v3/pipeline", {
       method: "POST",

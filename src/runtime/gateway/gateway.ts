@@ -94,9 +94,10 @@ export class SqlGateway {
     try {
       const endpoint = endpointOf(request);
       if (typeof endpoint === "object") return new Response(endpoint.text);
-      const roleNow = () => this.#authorizer.roleOf(request.headers.get("authorization"), origin);
+      const header = request.headers.get("authorization");
+      const roleNow = () => this.#authorizer.roleOf(header, origin);
       const role = roleNow();
-      const call = this.#callOf(request);
+      const call = this.#callOf(request, roleNow);
       return await this.#admit(call.sender, () =>
         endpoint === "changes"
           ? this.#changes.open(request, call.sender, roleNow)
@@ -127,7 +128,8 @@ export class SqlGateway {
    * because of a wrong header. The token comes in the client's hello.
    */
   connect(request: Request, origin: RequestOrigin): (peer: SocketPeer) => SocketSession {
-    const call = this.#callOf(request);
+    // The session checks the token that its client has sent last.
+    const call = this.#callOf(request, () => {});
     return (peer) => this.#begin(call, origin, peer);
   }
 
@@ -182,7 +184,11 @@ export class SqlGateway {
       parse: (json: unknown) => Asked,
       run: (asked: Asked, role: GatewayRole, call: Call) => Promise<Response>,
     ) =>
-      this.#bodies.serve(request, call.sender, parse, (asked) => run.call(this, asked, role, call));
+      this.#bodies.serve(request, call.sender, parse, (asked) => {
+        // The client decides when its body ends.
+        call.checkToken();
+        return run.call(this, asked, role, call);
+      });
     if (endpoint === "pipeline") return answer(parsePipeline, this.#pipeline);
     if (endpoint === "cursor") return answer(parseCursor, this.#cursor);
     return answer(endpoint === "execute" ? parseExecute : parseSingleBatch, this.#single);
@@ -203,7 +209,7 @@ export class SqlGateway {
     return () => this.#streams.turn(sender);
   }
 
-  #callOf(request: Request): Call {
+  #callOf(request: Request, checkToken: Call["checkToken"]): Call {
     const { headers } = request;
     const sender = senderOf(headers.get("authorization"));
     return {
@@ -211,6 +217,7 @@ export class SqlGateway {
       consistency: parseConsistency(headers.get(CONSISTENCY_HEADER)),
       ids: this.#ids.forPipeline(headers.get(REQUEST_ID_HEADER), sender),
       sender,
+      checkToken,
       answers: this.#answers,
     };
   }

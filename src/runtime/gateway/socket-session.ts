@@ -186,7 +186,8 @@ export class SocketSession {
   }
 
   get #call(): Call {
-    return { ...this.#host.call, sender: senderOf(`Bearer ${this.#token}`) };
+    const checkToken = () => this.#host.roleOf(this.#token ?? null);
+    return { ...this.#host.call, checkToken, sender: senderOf(`Bearer ${this.#token}`) };
   }
 
   #onStream(id: number, streamId: number, request: StreamRequest, sizeBytes: number): void {

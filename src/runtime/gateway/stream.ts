@@ -51,6 +51,8 @@ export interface Call {
   readonly ids: RequestIds;
   /** Identifies the client by its token. */
   readonly sender: string;
+  /** Throws Refusal once the client's token is no longer valid. A request can be made to last for days. */
+  readonly checkToken: () => unknown;
   /** For answers that clients have not received yet. */
   readonly answers: SharedRoom;
   /** Whether the client has no more SQL for this stream. */
@@ -172,6 +174,7 @@ export class SqlStream {
     const outcomes = this.#lost === null ? [] : this.#afterLoss(kinds, this.#lost);
     let mayTry = true;
     while (outcomes.length < program.steps.length) {
+      call.checkToken();
       const from = outcomes.length;
       const segment = nextSegment(program, kinds, from, this.#transaction !== null, mayTry);
       const bare = subprogram(program, from, segment.to, outcomes);

@@ -1,6 +1,7 @@
 /** The API on PORT: what a viewer, an operator and a stranger may do there, and how a token ends. */
 
 import { afterAll, expect, test } from "bun:test";
+import { utf8 } from "../../../src/base/index.ts";
 import { REQUESTS, type RequestRow } from "../../../src/domain/api/index.ts";
 import type { ClusterNode } from "../../cluster/cluster-node.ts";
 import { until } from "../../until.ts";
@@ -123,6 +124,22 @@ test("web pages of others cannot use the API: browsers get no permission, and th
   expect(headers.get("set-cookie")).toBeNull();
   const { status } = await ask(first, `GET /v1/status?token=${token}`, null);
   expect(status).toBe(401);
+});
+
+test("a request that was begun before the revocation of its token cannot be finished after it", async () => {
+  const { id, token } = JSON.parse(await create(first, "operator", "--json"));
+  const held = ["POST /v1/sql-tokens", "POST /v1/uploads"].map((name) => {
+    const { readable: body, writable } = new TransformStream<Uint8Array>();
+    const writer = writable.getWriter();
+    return { writer, begun: writer.write(utf8("{")), answer: ask(first, name, token, { body }) };
+  });
+  await Promise.all(held.map(({ begun }) => begun));
+  await first.command("token", "revoke", id);
+  for (const { answer, writer } of held) {
+    await writer.write(utf8(`"mode":"operator"}`));
+    await writer.close();
+    expect((await answer).status).toBe(401);
+  }
 });
 
 test("a token that was revoked, has expired, or is of a removed node ends on every node, with the answers it has open", async () => {

@@ -137,6 +137,7 @@ export class GatewayFixture {
   readonly clock = new ManualClock();
   readonly checkedTokens: string[] = [];
   readonly gateway: SqlGateway;
+  readonly #revoked = new Set<string>();
 
   constructor(limits: Partial<GatewayLimits> = {}, secret = 7) {
     const { sql, clock } = this;
@@ -190,9 +191,15 @@ export class GatewayFixture {
     return { answer: send(), arrived: promise };
   }
 
+  revoke(token: string): void {
+    this.#revoked.add(token);
+    this.gateway.forgetTokens();
+  }
+
   #authorize(token: string): Authorization {
     this.checkedTokens.push(token);
-    if (token.endsWith("rw") || token === "ro" || token.startsWith("hog.")) {
+    const isKnown = token.endsWith("rw") || token === "ro" || token.startsWith("hog.");
+    if (isKnown && !this.#revoked.has(token)) {
       const role = token.endsWith("rw") ? "write" : "read";
       return { ok: true, role, expiresAtMs: this.clock.nowMs + 3_000 };
     }
