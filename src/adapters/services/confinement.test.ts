@@ -327,6 +327,15 @@ test("a service cannot keep a processor busy with hundreds of threads", async ()
   expect(await service.ended).toContain("threads, needed at most 100");
 }, 20_000);
 
+test("machine code cannot hide its memory by ending its first thread", async () => {
+  const exitThread = process.arch === "x64" ? 60 : 93;
+  const service = serviceOf(
+    `setTimeout(() => ${call("syscall", exitThread, 0)}, 100); return new Response("begun");`,
+  );
+  expect(await answerOf(service)).toBe("begun");
+  expect(await service.ended).toBe("its first thread ended");
+}, 20_000);
+
 test("a service that prints or asks without end does not keep its agent busy", async () => {
   const lines: string[] = [];
   // The last one are requests without a name: size, id, kind, and a length of 0.

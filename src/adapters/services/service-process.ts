@@ -230,7 +230,10 @@ class ConfinedProcess implements ServiceProcess {
     // It normally ends by itself, but machine code that it loads can prevent that.
     const watch = setInterval(() => {
       if (this.memoryBytes() > MEMORY_TOLERANCE * memoryBytes) this.#end(tooLarge(memoryBytes));
-      const threads = Number(/^Threads:\s*(\d+)/m.exec(this.#status())?.[1]);
+      const status = this.#status();
+      const threads = Number(/^Threads:\s*(\d+)/m.exec(status)?.[1]);
+      // The kernel tells nothing of the memory of such a process, while its other threads go on.
+      if (threads > 1 && /^State:\s*Z/m.test(status)) this.#end("its first thread ended");
       if (threads > THREADS_MAX)
         this.#end(`it had ${threads} threads, needed at most ${THREADS_MAX}`);
     }, LOOK_MS);
@@ -243,7 +246,9 @@ class ConfinedProcess implements ServiceProcess {
       this.#child.once("exit", (status, signal) => {
         clearInterval(watch);
         this.wasKilled = signal === "SIGKILL" && this.#fault === null;
-        end(this.#fault ?? endOf(status, signal, memoryBytes));
+        // A process that was ending by itself keeps its own reason.
+        const fault = signal === "SIGKILL" ? this.#fault : null;
+        end(fault ?? endOf(status, signal, memoryBytes));
       });
     });
   }
