@@ -27,7 +27,9 @@
 
 static const char *const readable[] = {
   "/proc/sys/vm", "/proc/meminfo", "/proc/stat", "/proc/cpuinfo", "/sys/devices/system/cpu",
-  "/etc/resolv.conf", "/etc/hosts", "/etc/nsswitch.conf", "/etc/gai.conf", "/etc/localtime", "/etc/ssl",
+  "/etc/resolv.conf", "/etc/hosts", "/etc/nsswitch.conf", "/etc/gai.conf", "/etc/localtime",
+  /* Not all of /etc/ssl: the key of HTTPS_CERTIFICATE is usually there, and a service may have the agent's user. */
+  "/etc/ssl/certs", "/etc/ssl/cert.pem", "/etc/ssl/openssl.cnf",
   "/usr/share/ca-certificates", "/usr/share/zoneinfo", "/usr/lib", "/lib", "/lib64", "/dev/null", "/dev/urandom",
 };
 

@@ -118,6 +118,7 @@ test("a service reads what names servers, by whatever path, and nothing beside t
       hosts: readFrom("/usr/lib/../../etc/hosts"),
       own: `fs.readFileSync("/proc/self/status", "latin1").includes("\\nPid:\\t" + process.pid + "\\n")`,
       libraries: `fs.readdirSync("/usr/lib").length > 0`,
+      keys: `fs.readdirSync("/etc/ssl")`,
       above: readFrom("/usr/lib/../../etc/passwd"),
       root: readFrom("/proc/self/root/etc/passwd"),
       agent: readFrom(`/proc/${agent}/maps`),
@@ -133,7 +134,7 @@ test("a service reads what names servers, by whatever path, and nothing beside t
     ...{ hosts: "true", own: "true", libraries: "true" },
     ...{ above: "EACCES", root: "EACCES", agent: "EACCES", threads: "EACCES", written: "EACCES" },
     ...{ made: refused, moved: refused, removed: refused, linked: refused },
-    many: "EMFILE",
+    ...{ keys: "EACCES", many: "EMFILE" },
   });
 });
 
