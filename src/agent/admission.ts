@@ -97,7 +97,7 @@ export class Admission implements Component {
     },
   };
 
-  /** Checks the token of a client that wants to run SQL; `forOperators`: on data of the network itself. */
+  /** Checks the token of a client that wants to run SQL; `forOperators`: on the database of a service. */
   authorize(token: string, addressOf: () => string, forOperators = false): Authorization {
     const found = this.#claimsOf(token, addressOf);
     if ("why" in found) {

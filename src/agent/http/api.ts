@@ -15,7 +15,7 @@ import {
   utf8,
 } from "../../base/index.ts";
 import { localSocketPath, openApi, type Status, statusShape } from "../../domain/api/index.ts";
-import { databaseOfService, MANAGERS } from "../../domain/system/index.ts";
+import { isOfService } from "../../domain/system/index.ts";
 import { codec } from "../../domain/wire/index.ts";
 import type { Answers, Component, SqlService } from "../../ports/index.ts";
 import { type Authorize, queryOf, SqlGateway } from "../../runtime/gateway/index.ts";
@@ -220,8 +220,8 @@ class Gateways {
     const known = this.#named.get(name);
     if (known !== undefined) return known;
     if (!this.#parts.system.state().shards.has(name)) throw noSuchShard(name);
-    // It has addresses for alerts, with passwords, and whoever changes them decides who hears of problems.
-    const forOperators = name === databaseOfService(MANAGERS);
+    // Services keep their secrets there, and the managers the addresses for alerts, with passwords.
+    const forOperators = isOfService(name);
     const gateway = this.#open(this.#shards.of(name), (token, addressOf) =>
       this.#parts.admission.authorize(token, addressOf, forOperators),
     );

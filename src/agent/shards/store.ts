@@ -9,7 +9,7 @@ import {
   untilTurnMs,
 } from "../../base/index.ts";
 import { fault, notice, type Problem, type Status } from "../../domain/api/index.ts";
-import { nameOfShard } from "../../domain/system/index.ts";
+import { isOfService, nameOfShard } from "../../domain/system/index.ts";
 import type { AnswerNode, Component, SnapshotMeta, Timer } from "../../ports/index.ts";
 import { groupOfMethod } from "../../runtime/store/index.ts";
 import { FIRST_GROUPS, MAIN } from "../groups.ts";
@@ -138,6 +138,16 @@ export class Store implements Component {
     system: (...asked: Parameters<AnswerNode>) => this.#answer(...asked),
     store: (...asked: Parameters<AnswerNode>) => this.#answer(...asked),
   };
+
+  /** Services keep their secrets in their databases. Miners may only ask whether such a shard exists, and how it is. */
+  async admits(from: NodeId, method: string): Promise<void> {
+    const [word, group = "", call] = method.split("/");
+    const isForData = word === "store" || (word === "sql" && call !== "know" && call !== "look");
+    if (!isForData || !isOfService(group) || this.#parts.rights.isValidator(from)) return;
+    const message =
+      "Cannot use the database of a service or of the managers through a miner; do this on a validator";
+    throw new MyceliumError("FORBIDDEN", message);
+  }
 
   /** PERF: the same for any number of shards. */
   async #answer(from: NodeId, payload: Uint8Array, method: string): Promise<Uint8Array> {

@@ -1,7 +1,7 @@
 /** `mycelium backup`: copies the database to a plain SQLite file while the node runs. The copy is consistent. */
 
 import { formatSizeBytes } from "../../base/index.ts";
-import { databaseOfService, MANAGERS } from "../../domain/system/index.ts";
+import { databaseOfService, isOfService, MANAGERS } from "../../domain/system/index.ts";
 import { badArgument } from "../arguments.ts";
 import { command, EXIT } from "../command.ts";
 import { BACKUP_ARGS, configOf } from "../settings.ts";
@@ -55,12 +55,14 @@ export const backupCommand = command({
       );
     }
     const scheduledKeep = args.target === undefined ? config.backupKeep : null;
-    const { network } = await client.ask("GET /v1/status");
+    const { network, node } = await client.ask("GET /v1/status");
     const { makeBackup, takesMany } = await import("../../agent/index.ts");
     const { shard: wanted = takesMany(target, config) ? "all" : null } = args;
     const isOfOne = wanted !== null && wanted !== "all";
     const known = isOfOne ? [] : (await client.ask("GET /v1/shards")).shards;
-    const others = known.map(({ name }) => name).filter((name) => !NOT_ASKED_FOR.has(name));
+    const named = known.map(({ name }) => name).filter((name) => !NOT_ASKED_FOR.has(name));
+    const withheld = node.role === "validator" ? [] : named.filter(isOfService);
+    const others = named.filter((name) => !withheld.includes(name));
     // `main` comes first, so that a shard that cannot be reached does not cost its copy.
     const shards = wanted === "all" ? ["main", ...others] : [wanted ?? "main"];
     for (const shard of shards) {
@@ -92,6 +94,11 @@ export const backupCommand = command({
       terminal.error(
         `Without the tables of ${leftOut.join(", ")}: \`mycelium backup DIRECTORY\` takes all shards, ` +
           `\`mycelium backup FILE --shard ${leftOut[0]}\` takes one.`,
+      );
+    }
+    if (withheld.length > 0) {
+      terminal.error(
+        `Without ${withheld.join(", ")}: miners do not get the databases of services; back them up on a validator.`,
       );
     }
     return EXIT.ok;

@@ -21,6 +21,7 @@ import {
   withoutEntry,
 } from "./system-state.ts";
 
+import { isOfService } from "./service-rules.ts";
 /** Limit for shards, because each needs some files and timers on its nodes. */
 const SHARDS_MAX = 256;
 /** Names that a shard cannot have, besides `main`, because they have another meaning in commands. */
@@ -54,6 +55,9 @@ export function makeShard(state: SystemState, { author, said }: Asked<Said<"make
 }
 
 function shardProblem(state: SystemState, name: string, tables: readonly string[]) {
+  if (isOfService(name) && tables.length > 0) {
+    return refused("BAD_ARGUMENT", `names like ${name} are for services; choose another`);
+  }
   if (state.shards.has(name)) {
     return refused(
       "CONFLICT",

@@ -103,6 +103,18 @@ test("only operators see the values of services' settings, which can be password
   expect(await seenBy("viewer")).toContain(`"PASSWORD":"(secret)"`);
 });
 
+test("only operators open the database of a service, where its secrets belong", async () => {
+  const body = JSON.stringify({ name: "service_shop", tables: [] });
+  await ask(first, "POST /v1/shards", await create(first, "operator"), { body });
+  const requests = [{ type: "execute", stmt: { sql: "SELECT * FROM sqlite_schema" } }];
+  const init = { headers: { "mycelium-shard": "service_shop" }, body: JSON.stringify({ requests }) };
+  const statusFor = async (token: string) =>
+    (await ask(first, "POST /v3/pipeline", token, init)).status;
+  expect(await statusFor(await create(first, "operator"))).toBe(200);
+  expect(await statusFor(await create(first, "viewer"))).toBe(403);
+  expect(await statusFor(await first.command("token", "create", "--sql", "rw"))).toBe(403);
+});
+
 test("one client cannot have all the room for long answers", async () => {
   const [one = "", other = ""] = [await create(first, "operator"), await create(first, "operator")];
   const copy = (token: string) => ask(first, "GET /v1/copies/main", token);

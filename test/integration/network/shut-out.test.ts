@@ -90,6 +90,24 @@ test("a removed node cannot join again with a token for several machines", async
   expect(refused.error).toContain("the network does not know this token");
 });
 
+test("a miner gets nothing of the database of a service, where its secrets belong", async () => {
+  const path = `${lab.directory}/vault.js`;
+  await Bun.write(path, `export default { run: (env) => env.sql.execute("CREATE TABLE t (x)") };`);
+  await founder.command("service", "deploy", path);
+  const read = ["sql", "--shard", "service_vault", "SELECT * FROM t"];
+  await until("its table", async () => (await founder.run(read)).status === 0);
+  const refusal = "through a miner; do this on a validator";
+  expect((await miner.run(read)).error).toContain(refusal);
+  const copy = await miner.run(["backup", `${path}.sqlite`, "--shard", "service_vault"]);
+  expect(copy.error).toContain(refusal);
+  expect(await miner.run(["backup", `${lab.directory}/`])).toMatchObject({
+    status: 0,
+    error: expect.stringContaining("Without service_vault"),
+  });
+  await founder.command("service", "remove", "vault");
+  await founder.command("shard", "drop", "service_vault", "--yes");
+});
+
 test("a miner cannot make a validator", async () => {
   const minted = await started(Thief.of(miner).mint(42));
   await refusedBy(minted, [founder, cleo, miner]);
