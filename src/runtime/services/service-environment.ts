@@ -53,6 +53,8 @@ export class ServiceEnvironment {
     if (pathname === "/ask" && service === MANAGERS) return this.#ask(request);
     const shard = databaseOfService(service);
     if (!this.#parts.system.state().shards.has(shard)) await this.#create(shard);
+    // Time and room are shared out by this header, which is not checked here: a service could pose as any number of clients.
+    request.headers.set("authorization", `Bearer ${shard}.`);
     return this.#parts.sqlOf(shard).handle(request, { local: true });
   }
 
