@@ -1,6 +1,7 @@
 /** Admits new nodes with a join token, and clients of the database and of the API with tokens of theirs. */
 
 import {
+  formatDurationMs,
   MyceliumError,
   type NodeId,
   RateLimit,
@@ -75,8 +76,8 @@ export class Admission implements Component {
 
   readonly requests: Answers = {
     "GET /v1/tokens": () => this.#tokens(),
-    "POST /v1/tokens": ({ body }) => this.#invite(body),
-    "POST /v1/sql-tokens": ({ body }) => this.#createSqlToken(body),
+    "POST /v1/tokens": ({ body }, token) => this.#invite(body, token),
+    "POST /v1/sql-tokens": ({ body }, token) => this.#createSqlToken(body, token),
     "DELETE /v1/tokens/{id}": async ({ id }) => {
       if (!/^[0-9a-f]{16}$/.test(id)) {
         const message = `Cannot revoke "${id}": it is no token's id; \`mycelium token list\` shows them`;
@@ -119,7 +120,7 @@ export class Admission implements Component {
 
   /**
    * Throws unless the client with this Authorization header may send a request of the table on PORT: UNAUTHORIZED without a
-   * valid token, FORBIDDEN if it allows less. Returns who it is, for people, and its token's role.
+   * valid token, FORBIDDEN if it allows less. Returns what the token says.
    */
   assertMay(may: RequestRow["may"], header: string | null, addressOf: () => string) {
     const token = bearerOf(header ?? "");
@@ -128,11 +129,10 @@ export class Admission implements Component {
       const todo = found.code === "OVERLOADED" ? "try again in a second" : API_ADVICE;
       throw new MyceliumError(found.code, `Cannot answer: ${found.why}; ${todo}`);
     }
-    const { id, issuer, mode } = found;
-    const asker = { who: `token ${id}`, mode };
-    if (may === "viewer" && (mode === "viewer" || mode === "operator")) return asker;
+    const { issuer, mode } = found;
+    if (may === "viewer" && (mode === "viewer" || mode === "operator")) return found;
     if (may === "operator" && mode === "operator") {
-      if (this.#isAbove(issuer)) return asker;
+      if (this.#isAbove(issuer)) return found;
       const name = this.#parts.members.nameOf(issuer);
       const message =
         `Cannot do this: the token is from ${name}, for which this node does not act; ask ${name}, or make a token on this node ` +
@@ -176,27 +176,31 @@ export class Admission implements Component {
     return { code: "UNAUTHORIZED", why: `the token is refused: ${verdict.reason}` };
   }
 
-  async #invite(request: Question<"POST /v1/tokens">["body"]) {
+  async #invite(request: Question<"POST /v1/tokens">["body"], maker?: SqlTokenClaims) {
     const { clock, place, secretBytes, state, system } = this.#parts;
     const nodeClass = request.class ?? (request.role === "miner" ? "rhizomorph" : "sclerotium");
     const role = request.role ?? (nodeClass === "rhizomorph" ? "miner" : "validator");
-    const { ttlMs = TOKEN_TTL_MS, uses = 1 } = request;
+    const { uses = 1 } = request;
     // A node that has just joined may not know its rights yet.
     await system.strong();
+    const nowMs = clock.wallMs();
+    const ttlMs = endOf(request, nowMs, maker) - nowMs;
     const { expiresAtMs, id, token } = await createInvite(
       { network: state.network, key: state.key, system, secretBytes },
-      { class: nodeClass, role, ttlMs, uses, addresses: place.apiAddresses() },
-      clock.wallMs(),
+      { class: nodeClass, role, ttlMs, uses, addresses: place.apiAddresses(), ...madeWith(maker) },
+      nowMs,
     );
     return { token, id, role, class: nodeClass, uses, expiresAtMs };
   }
 
-  async #createSqlToken({ mode, ttlMs = TOKEN_TTL_MS }: Question<"POST /v1/sql-tokens">["body"]) {
+  async #createSqlToken(request: Question<"POST /v1/sql-tokens">["body"], maker?: SqlTokenClaims) {
+    const { mode } = request;
     const { place, state, system } = this.#parts;
     const nowMs = this.#parts.clock.wallMs();
-    const expiresAtMs = ttlMs === null ? null : nowMs + ttlMs;
+    const endMs = endOf(request, nowMs, maker);
+    const expiresAtMs = Number.isFinite(endMs) ? endMs : null;
     const id = toHex(this.#parts.secretBytes(TOKEN_ID_SIZE_BYTES));
-    const { authority } = await system.ask("noteSqlToken", { id, mode, expiresAtMs });
+    const { authority } = await system.ask("noteSqlToken", { id, mode, expiresAtMs, ...madeWith(maker) });
     const token = createSqlToken(state.key, {
       ...{ id, networkId: state.network.id, mode, nowMs, expiresAtMs },
       authority: authority.length === 0 ? "" : sha256Hex(authority),
@@ -211,11 +215,35 @@ export class Admission implements Component {
   }
 }
 
+/**
+ * When a new token ends, in Unix milliseconds; infinite for never. That is not later than the token `maker` with which it is made.
+ * Throws FORBIDDEN if more was asked for: a program would else lose its database earlier than its owner thinks.
+ */
+function endOf(
+  { ttlMs, mayEndSooner = ttlMs === undefined }: Lifetime,
+  nowMs: number,
+  maker?: SqlTokenClaims,
+): number {
+  const wantedMs = ttlMs === null ? Number.POSITIVE_INFINITY : nowMs + (ttlMs ?? TOKEN_TTL_MS);
+  const lastMs = maker?.expiresAtMs ?? Number.POSITIVE_INFINITY;
+  if (wantedMs <= lastMs || mayEndSooner) return Math.min(wantedMs, lastMs);
+  const message =
+    `Cannot create the token: it would outlive yours, which ends in ${formatDurationMs(lastMs - nowMs)}; choose a shorter ` +
+    "--ttl, or run the command on the machine of a node";
+  throw new MyceliumError("FORBIDDEN", message);
+}
+
+type Lifetime = Pick<Question<"POST /v1/sql-tokens">["body"], "mayEndSooner" | "ttlMs">;
+
+function madeWith(maker?: SqlTokenClaims) {
+  return maker && { madeWith: { id: maker.id, issuer: maker.issuer } };
+}
+
 type Listed = Answer<"GET /v1/tokens">["tokens"][number];
 
 function listed(state: SystemState, id: string, token: TokenRecord, nowMs: number): Listed {
   const { createdAtMs, expiresAtMs, kind, sponsor } = token;
-  const facts = { id, node: sponsor, createdAtMs, expiresAtMs };
+  const facts = { id, node: sponsor, createdAtMs, expiresAtMs, madeWith: token.madeWith?.id ?? null };
   const isForApi = kind === "sql" && (token.mode === "viewer" || token.mode === "operator");
   return {
     ...facts,

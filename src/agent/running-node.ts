@@ -9,6 +9,7 @@ import type {
   RequestName,
   Status,
 } from "../domain/api/index.ts";
+import type { SqlTokenClaims } from "../domain/identity/index.ts";
 import type { AnswerNode, Clock, Component, Logger, Metrics, PeerHello } from "../ports/index.ts";
 
 /**
@@ -147,9 +148,9 @@ export class RunningNode {
   // Requests of people and programs.
 
   /** Passes a request to the component that answers it. Rejects if it is refused. */
-  async ask<N extends RequestName>(name: N, question: Question<N>): Promise<Answer<N>> {
+  async ask<N extends RequestName>(name: N, question: Question<N>, token?: SqlTokenClaims): Promise<Answer<N>> {
     const answers = this.#components.flatMap(({ requests }) => requests?.[name] ?? []);
-    return present(answers[0], `a component that answers ${name}`)(question);
+    return present(answers[0], `a component that answers ${name}`)(question, token);
   }
 
   /** The status, joined from all components. */

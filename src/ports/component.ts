@@ -6,11 +6,12 @@
 
 import type { NodeId } from "../base/index.ts";
 import type { Answer, Problem, Question, RequestName, Status } from "../domain/api/index.ts";
+import type { SqlTokenClaims } from "../domain/identity/index.ts";
 import type { PeerHello } from "./transport.ts";
 
-/** Handlers for rows of the request table. */
+/** Handlers for rows of the request table. `token` is missing if the owner of the machine asks. */
 export type Answers = {
-  readonly [N in RequestName]?: (question: Question<N>) => Answer<N> | Promise<Answer<N>>;
+  readonly [N in RequestName]?: (question: Question<N>, token?: SqlTokenClaims) => Answer<N> | Promise<Answer<N>>;
 };
 
 /** Answers another node's request. Rejecting tells that node the reason. */

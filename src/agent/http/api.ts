@@ -66,7 +66,7 @@ export class Api implements Component {
       settled: () => members.settled(),
       assertMay: (...asked) => admission.assertMay(...asked),
       acted: (act) => acts.note(act),
-      ask: (name, question) => node.ask(name, question),
+      ask: (...asked) => node.ask(...asked),
       serve: (...request) =>
         node.part(PublicCertificate)?.proof(request[0].url) ??
         node.part(Services)?.answer(...request) ??

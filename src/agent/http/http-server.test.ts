@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { MemoryLogger, MemoryMetrics } from "../../../test/memory/index.ts";
 import { SystemClock } from "../../adapters/host/index.ts";
+import { asNodeId } from "../../base/index.ts";
 import type { Answer, RequestName } from "../../domain/api/index.ts";
 import type { SqlService } from "../../ports/index.ts";
 import { SqlGateway } from "../../runtime/gateway/index.ts";
@@ -29,7 +30,7 @@ function serve() {
     {
       gatewayOf: () => gateway,
       settled: () => null,
-      assertMay: () => ({ who: "a test", mode: "operator" }),
+      assertMay: () => ({ id: "a test", mode: "operator", issuer: asNodeId("a node"), expiresAtMs: null }),
       acted: () => {},
       serve: () => null,
       ask: async <N extends RequestName>() => {

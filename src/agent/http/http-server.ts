@@ -24,6 +24,7 @@ import {
   type RequestRow,
   requestsAt,
 } from "../../domain/api/index.ts";
+import type { SqlTokenClaims } from "../../domain/identity/index.ts";
 import type { Host } from "../../ports/index.ts";
 import {
   isEndpoint,
@@ -80,16 +81,16 @@ export interface HttpHandlers {
   readonly gatewayOf: (shard: string | null, url: string) => SqlGateway;
   /** Null if clients with tokens can be answered at once, else resolves when they can. See `System.settled`. */
   readonly settled: () => Promise<void> | null;
-  /** Throws unless a client on PORT may send a request, and returns who it is and its role: see `Admission.assertMay`. */
+  /** Throws unless a client on PORT may send a request, and returns what its token says: see `Admission.assertMay`. */
   readonly assertMay: (
     may: RequestRow["may"],
     header: string | null,
     address: () => string,
-  ) => { readonly who: string; readonly mode: string };
+  ) => SqlTokenClaims;
   /** Called after each request that changes something. */
   readonly acted: (act: NewAct) => void;
   /** Answers requests of the request table. */
-  readonly ask: <N extends RequestName>(name: N, question: Question<N>) => Promise<Answer<N>>;
+  readonly ask: <N extends RequestName>(name: N, question: Question<N>, token?: SqlTokenClaims) => Promise<Answer<N>>;
   /** Has a service answer. Null if there is none at this path or, if `path` is null, with the request's host name. */
   readonly serve: (
     request: RelayedRequest,
@@ -273,7 +274,7 @@ export class HttpServer {
     const found = here.find(({ method }) => method === wanted);
     if (found === undefined) return noSuchRequest(request.method, path, here);
     const { body, forViewers, may, waitMs }: RequestRow = REQUESTS[found.name];
-    let asker = { who: "the owner of the machine", mode: "owner" };
+    let asker: SqlTokenClaims | undefined;
     const token = request.headers.get("authorization");
     const check = () => {
       if (local || may === "anyone") return;
@@ -284,7 +285,8 @@ export class HttpServer {
       const question = { ...found.words, ...sent };
       const note = (refusal: string) => {
         if (wanted === "GET" || may === "anyone") return;
-        const from = { by: asker.who, address: address?.() ?? "" };
+        const by = asker === undefined ? "the owner of the machine" : `token ${asker.id}`;
+        const from = { by, address: address?.() ?? "" };
         this.#handlers.acted({
           ...found,
           request: found.name,
@@ -294,10 +296,10 @@ export class HttpServer {
         });
       };
       try {
-        const given = await this.#handlers.ask(found.name, question as Question<RequestName>);
+        const given = await this.#handlers.ask(found.name, question as Question<RequestName>, asker);
         note("");
         if (given instanceof Response) return given;
-        const isMasked = asker.mode === "viewer" && forViewers !== undefined;
+        const isMasked = asker?.mode === "viewer" && forViewers !== undefined;
         return jsonResponse(isMasked ? forViewers(given as never) : given);
       } catch (error) {
         note(messageOf(error));

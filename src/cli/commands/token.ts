@@ -61,7 +61,7 @@ const createCommand = command({
     },
     ...STATE_ARG,
   },
-  run: async (args, { client }) => {
+  run: async (args, { client, terminal }) => {
     const { api, class: nodeClass, role, sql, ttl, uses } = args;
     const mode = api ?? sql;
     if (mode !== undefined) {
@@ -74,7 +74,9 @@ const createCommand = command({
       const body = { mode, ...(ttlMs === undefined ? {} : { ttlMs }) };
       const answer = await client.ask("POST /v1/sql-tokens", { body });
       const { listen } = await client.ask("GET /v1/status");
-      return clientTokenOutcome(answer, listen.urls[0] ?? answer.url);
+      const { hints = [], ...outcome } = clientTokenOutcome(answer, listen.urls[0] ?? answer.url);
+      const bound = terminal.remote ? ["It also ends when your own token is revoked."] : [];
+      return { ...outcome, hints: [...hints, ...bound] };
     }
     if (ttl === "never" || (ttl ?? 0) > YEAR_MS) {
       throw badArgument(
@@ -124,7 +126,7 @@ const listCommand = command({
   args: STATE_ARG,
   run: async (_args, { client }) => {
     const { tokens } = await client.ask("GET /v1/tokens");
-    const head = ["ID", "FOR", "RIGHT", "STATE", "USES LEFT", "UNTIL", "MADE ON"];
+    const head = ["ID", "FOR", "RIGHT", "STATE", "USES LEFT", "UNTIL", "MADE ON", "WITH TOKEN"];
     const rows = tokens.map((one) => [
       one.id,
       one.kind,
@@ -133,6 +135,7 @@ const listCommand = command({
       one.usesLeft === null ? "any" : String(one.usesLeft),
       one.expiresAtMs === null ? "never ends" : timeText(one.expiresAtMs),
       one.node.slice(-8),
+      one.madeWith ?? "",
     ]);
     return { json: tokens, text: alignRows([head, ...rows]) };
   },

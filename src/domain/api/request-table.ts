@@ -261,6 +261,8 @@ export const REQUESTS = {
           /** Null for tokens of clients, whose use is not limited. */
           usesLeft: nullable(integer()),
           node: nodeIdShape,
+          /** The operator's token with which it was made, and with which it ends. */
+          madeWith: added(nullable(id), null),
           createdAtMs: integer(),
           expiresAtMs: nullable(integer()),
           state: oneOf("valid", "expired", "used", "revoked"),
@@ -284,10 +286,11 @@ export const REQUESTS = {
   "POST /v1/sql-tokens": {
     may: "operator",
     help: "Create a token for clients of the database or of this API",
-    /** `ttlMs` null: the token does not expire. */
+    /** `ttlMs` null: the token does not expire. `mayEndSooner`: with the token that asks, instead of being refused. */
     body: object({
       mode: sqlTokenModeShape,
       ttlMs: optional(nullable(integer(TOKEN_TTL_MIN_MS, 100 * YEAR_MS))),
+      mayEndSooner: optional(flag),
     }),
     /** `url` is the one for a libSQL client on this machine. */
     answer: object({
@@ -296,7 +299,7 @@ export const REQUESTS = {
   },
   "DELETE /v1/tokens/{id}": {
     may: "operator",
-    help: "Revoke a token, at once and on every node",
+    help: "Revoke a token and those made with it, at once and on every node",
     answer: object({ revoked: id }),
   },
 

@@ -2,13 +2,14 @@
 
 import { describe, expect, test } from "bun:test";
 import { asNetworkId } from "../../base/index.ts";
-import { grantChainCodec, signGrantStatement } from "../identity/index.ts";
+import { grantChainCodec, type NodeKey, signGrantStatement } from "../identity/index.ts";
 import { decisionParticipants, signStatement } from "../trust/index.ts";
 import {
   apply,
   decodeState,
   encodeState,
   genesisState,
+  isSqlTokenRevoked,
   removalVote,
   signCommand,
   tokenIdOf,
@@ -251,6 +252,49 @@ test("SQL tokens are listed, revoked one by one, and stay revoked when their nod
   expect(world.join(ben, token)).toBe("ok");
   world.invite(founder, keyOf(33));
   expect(world.state.tokens.get(id)).toMatchObject({ isRevoked: true });
+});
+
+describe("tokens that were made with an operator's token", () => {
+  const idOf = (count: number) => count.toString(16).padStart(16, "0");
+  const make = (world: SystemWorld, by: NodeKey, count: number, maker?: [number, NodeKey]) =>
+    world.tell(by, "noteSqlToken", {
+      ...{ id: idOf(count), mode: "operator", expiresAtMs: null },
+      ...(maker && { madeWith: { id: idOf(maker[0]), issuer: maker[1].nodeId } }),
+    });
+  const revoked = (world: SystemWorld, ...counts: number[]) =>
+    counts.map((count) => isSqlTokenRevoked(world.state, idOf(count)));
+
+  test("are revoked with it, and so are theirs", () => {
+    const world = home();
+    make(world, founder, 1);
+    make(world, ben, 2, [1, founder]);
+    make(world, ben, 3, [2, ben]);
+    make(world, ben, 4);
+    const madeWith = { id: idOf(3), issuer: ben.nodeId };
+    world.ask(ben, "invite", { voucher: world.voucher(ben, token), uses: 1, madeWith });
+    world.ask(founder, "withdrawToken", { id: idOf(1) });
+    expect(revoked(world, 1, 2, 3, 4)).toEqual([true, true, true, false]);
+    expect(world.join(stranger, token)).toBe("BAD_TOKEN");
+    expect(make(world, ben, 5, [3, ben])).toBe("UNAUTHORIZED");
+  });
+
+  test("are revoked when the node is removed that signed it, also without recording it", () => {
+    const world = home();
+    world.admit(stranger, ben);
+    make(world, stranger, 2, [1, ben]);
+    expect(revoked(world, 2)).toEqual([false]);
+    world.ask(founder, "remove", { node: ben.nodeId });
+    expect(revoked(world, 2)).toEqual([true]);
+  });
+
+  test("leave room for new ones once they are revoked", () => {
+    const world = home();
+    make(world, founder, 0);
+    for (let i = 1; i < 500; i++) make(world, founder, i, [0, founder]);
+    expect(make(world, founder, 500)).toBe("OVERLOADED");
+    world.ask(founder, "withdrawToken", { id: idOf(0) });
+    expect(make(world, founder, 500)).toBe("ok");
+  });
 });
 
 test("a state is the same after it was encoded, and so is what follows from it", () => {

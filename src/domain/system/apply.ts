@@ -41,8 +41,7 @@ import {
   noteSqlToken,
   renewIsolation,
   setAuthority,
-  withdrawToken,
-} from "./token-rules.ts";
+  withdrawToken, withoutOrphans } from "./token-rules.ts";
 
 const MARK_SIZE_BYTES = 8;
 
@@ -95,7 +94,7 @@ function judge(state: SystemState, part: SignedPart, timeMs: number): Verdict {
   const isOfMembers = verdict.state.members !== state.members;
   const problem = isOfMembers ? null : sizeProblem(state, verdict.state);
   if (problem !== null) return problem;
-  const next = isOfMembers ? withHolders(verdict.state) : verdict.state;
+  const next = isOfMembers ? withoutOrphans(withHolders(verdict.state)) : verdict.state;
   return accepted(counted(next, author, { seq, mark }));
 }
 

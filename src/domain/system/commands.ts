@@ -33,6 +33,7 @@ import {
   nullable,
   object,
   oneOf,
+  optional,
   record,
   type Shape,
   type TypeOf,
@@ -51,6 +52,9 @@ const RELEASE_FILES_MAX = 1_000;
 export const COMMAND_SIZE_BYTES_MAX = RELEASE_FILES_SIZE_BYTES_MAX + 262_144;
 
 const tokenIdShape = matching(/^[0-9a-f]{16}$/, 16, "a token's id");
+/** The operator's token with which another one was asked for, and the node that has signed it. */
+export const makerShape = object({ id: tokenIdShape, issuer: nodeIdShape });
+export type Maker = TypeOf<typeof makerShape>;
 /** A shard's name becomes a part of file names and of requests between nodes. */
 export const SHARD_NAME = /^[a-z][a-z0-9_]{0,29}$/;
 const shardNameShape = matching(
@@ -120,12 +124,13 @@ const SAID = {
   /** Ends that. */
   resume: object({ node: nodeIdShape }),
   /** A join token, with the validator's statement for its key. */
-  invite: object({ voucher: signedPartShape(STATEMENT_SIZE_MAX), uses: integer(1, 1_000) }),
+  invite: object({ voucher: signedPartShape(STATEMENT_SIZE_MAX), uses: integer(1, 1_000), madeWith: optional(makerShape) }),
   /** A token for clients was created. From now on it is listed and can be revoked. */
   noteSqlToken: object({
     id: tokenIdShape,
     mode: sqlTokenModeShape,
     expiresAtMs: nullable(timeShape),
+    madeWith: optional(makerShape),
   }),
   /** The certificate of the authority for HTTPS, in place of `before`; empty for the first one. */
   setAuthority: object({ certificate: authorityShape, before: authorityShape }),

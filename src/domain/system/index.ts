@@ -18,8 +18,7 @@ export {
   SERVICE_ROUTE,
   SHARD_NAME,
   serviceFields,
-  signCommand,
-} from "./commands.ts";
+  signCommand, type Maker } from "./commands.ts";
 export { addSayings } from "./decision-rules.ts";
 export {
   ADDRESSES_LENGTH_MAX,

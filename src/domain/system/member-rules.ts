@@ -29,7 +29,7 @@ import {
   withEntry,
   withoutEntry,
 } from "./system-state.ts";
-import { tokenIdOf } from "./token-rules.ts";
+import { tokenIdOf, withoutOrphans } from "./token-rules.ts";
 
 export const UNKNOWN_TOKEN =
   "the network does not know this token: it is altered or was withdrawn; create a new one with `mycelium token create` " +
@@ -341,5 +341,5 @@ export function stateAfterLoss(state: SystemState, { atMs, lost, self }: Loss): 
     }
   }
   const lineage = `${self} ${new Date(atMs).toISOString()}`;
-  return withHolders(withHeirs({ ...state, lineage, members, revoked, reports }));
+  return withoutOrphans(withHolders(withHeirs({ ...state, lineage, members, revoked, reports })));
 }

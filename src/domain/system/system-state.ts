@@ -41,6 +41,7 @@ import {
 import {
   AUTHORITY_SIZE_BYTES_MAX,
   groupIdShape,
+  makerShape,
   SHARD_COPIES_MAX,
   SHARD_TABLES_MAX,
   serviceFields,
@@ -82,7 +83,7 @@ const recordShape = object({
 export type MemberRecord = TypeOf<typeof recordShape>;
 
 /** `sponsor`: the validator that created the token, which is only valid while that node is a validator. */
-const originFields = { sponsor: nodeIdShape, createdAtMs: timeShape };
+const originFields = { sponsor: nodeIdShape, createdAtMs: timeShape, madeWith: optional(makerShape) };
 const joinTokenShape = object({
   kind: oneOf("join"),
   /** Public key for the secret in the token. */

@@ -4,13 +4,15 @@ import { equalBytes, sha256, toHex } from "../../base/index.ts";
 import { decodeGrantStatement, grantStatementSignedBy } from "../identity/index.ts";
 import type { Said } from "./commands.ts";
 import { type Asked, accepted, refused, type ValidatorAsked, type Verdict } from "./refusal.ts";
-import { type SystemState, type TokenRecord, withEntry, withoutEntry } from "./system-state.ts";
+import { isSqlTokenRevoked, type SystemState, type TokenRecord, validatorIn } from "./system-state.ts";
 
 /** Expired tokens are kept this long, so that late users get the right error. */
 const KEPT_MS = 86_400_000;
 const TTL_MAX_MS = 366 * 86_400_000;
-/** Limit for tokens of one validator, so that it cannot fill the shared state. */
+/** Limit for valid tokens of one validator, so that it cannot fill the shared state. */
 const TOKENS_MAX = 500;
+/** Limit together with its revoked tokens for clients, which are remembered until they expire. */
+const RECORDS_MAX = 2_000;
 const ID_SIZE_BYTES = 8;
 
 /** The id of a join token, for people. */
@@ -36,30 +38,68 @@ export function invite(state: SystemState, asked: ValidatorAsked<Said<"invite">>
   if (redeemByMs === null || redeemByMs > timeMs + TTL_MAX_MS || redeemByMs <= timeMs) {
     return refused("BAD_ARGUMENT", "it must be usable from now on, and for 366 days at most");
   }
-  const origin = { sponsor: author, createdAtMs: timeMs, expiresAtMs: redeemByMs };
+  const origin = { ...originOf(asked), expiresAtMs: redeemByMs };
   const granted = { voucher: said.voucher, class: nodeClass, role, tier, usesLeft: said.uses };
   const token = { kind: "join", key: subject, ...granted, ...origin } as const;
   return addToken(state, tokenIdOf(subject), token, timeMs);
 }
 
 export function noteSqlToken(state: SystemState, asked: Asked<Said<"noteSqlToken">>): Verdict {
-  const { author, said, timeMs } = asked;
-  const { expiresAtMs, id, mode } = said;
-  const origin = { sponsor: author, createdAtMs: timeMs };
-  const token = { kind: "sql", mode, expiresAtMs, isRevoked: false, ...origin } as const;
-  return addToken(state, id, token, timeMs);
+  const { expiresAtMs, id, mode } = asked.said;
+  const token = { kind: "sql", mode, expiresAtMs, isRevoked: false, ...originOf(asked) } as const;
+  return addToken(state, id, token, asked.timeMs);
+}
+
+function originOf({ author, said: { madeWith }, timeMs }: Asked<Said<"invite" | "noteSqlToken">>) {
+  return { sponsor: author, createdAtMs: timeMs, ...(madeWith && { madeWith }) };
 }
 
 function addToken(state: SystemState, id: string, token: TokenRecord, timeMs: number): Verdict {
   if (state.tokens.has(id)) return refused("BAD_ARGUMENT", "there is a token with this id already");
-  const kept = [...state.tokens].filter(([, one]) => isKept(state, one, timeMs));
-  const own = kept.filter(([, { sponsor }]) => sponsor === token.sponsor).length;
-  if (own < TOKENS_MAX) return accepted({ ...state, tokens: new Map([...kept, [id, token]]) });
-  return refused(
-    "OVERLOADED",
-    `this node has made ${own} tokens that have not expired, which is as many as it may; revoke some ` +
-      "(`mycelium token list`, `mycelium token revoke ID`)",
-  );
+  if (isOrphan(state, token)) return refused("UNAUTHORIZED", "the token that asks was revoked");
+  const kept = new Map([...state.tokens].filter(([, one]) => isKept(state, one, timeMs)));
+  const own = [...kept].filter(([, { sponsor }]) => sponsor === token.sponsor);
+  const isOver = ({ expiresAtMs }: TokenRecord) => expiresAtMs !== null && expiresAtMs <= timeMs;
+  const lasting = own.filter(([, one]) => !isOver(one));
+  if (lasting.filter(([one]) => !isSqlTokenRevoked(state, one)).length >= TOKENS_MAX) {
+    return refused(
+      "OVERLOADED",
+      `this node has made ${TOKENS_MAX} tokens that are valid, which is as many as it may; revoke some ` +
+        "(`mycelium token list`, `mycelium token revoke ID`)",
+    );
+  }
+  if (token.kind === "sql" && lasting.length >= RECORDS_MAX) {
+    return refused(
+      "OVERLOADED",
+      "too many tokens of this node were revoked and have not expired; make it on another validator",
+    );
+  }
+  if (own.length >= RECORDS_MAX) for (const [old, one] of own) if (isOver(one)) kept.delete(old);
+  return accepted({ ...state, tokens: kept.set(id, token) });
+}
+
+/** Whether the token with which this one was made has been revoked, or has lost its validator. */
+function isOrphan(state: SystemState, { madeWith }: TokenRecord): boolean {
+  if (madeWith === undefined) return false;
+  return isSqlTokenRevoked(state, madeWith.id) || validatorIn(state, madeWith.issuer) === undefined;
+}
+
+/** Revokes the orphans, and theirs. One pass is enough, because a token is listed after the one with which it was made. */
+export function withoutOrphans(state: SystemState): SystemState {
+  const tokens = new Map(state.tokens);
+  const next = { ...state, tokens };
+  let isChanged = false;
+  for (const [id, token] of state.tokens) {
+    if (isSqlTokenRevoked(state, id) || !isOrphan(next, token)) continue;
+    revoke(tokens, id, token);
+    isChanged = true;
+  }
+  return isChanged ? next : state;
+}
+
+function revoke(tokens: Map<string, TokenRecord>, id: string, token: TokenRecord): void {
+  if (token.kind === "join") tokens.delete(id);
+  else tokens.set(id, { ...token, isRevoked: true });
 }
 
 /**
@@ -73,7 +113,7 @@ function isKept({ members, revoked }: SystemState, token: TokenRecord, timeMs: n
   return members.has(sponsor) || (mayComeBack && token.kind === "sql" && token.isRevoked);
 }
 
-/** Revokes a token. Allowed for the validator that created it, or one of a higher trust tier. */
+/** Revokes a token, and those made with it. Allowed for the validator that created it, or one of a higher trust tier. */
 export function withdrawToken(
   state: SystemState,
   { author, by, said }: ValidatorAsked<Said<"withdrawToken">>,
@@ -89,11 +129,9 @@ export function withdrawToken(
       `it was made on node ${token.sponsor}; revoke it there, or on a validator of a higher trust tier`,
     );
   }
-  const tokens =
-    token.kind === "join"
-      ? withoutEntry(state.tokens, said.id)
-      : withEntry(state.tokens, said.id, { ...token, isRevoked: true });
-  return accepted({ ...state, tokens });
+  const tokens = new Map(state.tokens);
+  revoke(tokens, said.id, token);
+  return accepted(withoutOrphans({ ...state, tokens }));
 }
 
 /** Any validator may give the network its first authority. To replace it means that clients must trust another one. */

@@ -13,7 +13,7 @@ import {
   TOKEN_ADDRESSES_MAX,
   type TrustTier,
 } from "../../domain/identity/index.ts";
-import { tokenIdOf, validatorIn } from "../../domain/system/index.ts";
+import { type Maker, tokenIdOf, validatorIn } from "../../domain/system/index.ts";
 import type { SystemService } from "../../ports/index.ts";
 
 export interface InviteOptions {
@@ -31,6 +31,7 @@ export interface InviteRequest {
   readonly uses: number;
   /** "host:port" of members' HTTP ports, best first. */
   readonly addresses: readonly string[];
+  readonly madeWith?: Maker;
 }
 
 export interface Invite {
@@ -75,7 +76,8 @@ export async function createInvite(
     redeemByMs: expiresAtMs,
     sponsor: key.nodeId,
   });
-  await system.ask("invite", { voucher, uses: request.uses });
+  const { madeWith, uses } = request;
+  await system.ask("invite", { voucher, uses, ...(madeWith && { madeWith }) });
   const token = encodeJoinToken({
     networkId: network.id,
     addresses: request.addresses.slice(0, TOKEN_ADDRESSES_MAX),

@@ -138,6 +138,28 @@ test("web pages of others cannot use the API: browsers get no permission, and th
   expect(status).toBe(401);
 });
 
+test("no token outlives the operator's token with which it was made", async () => {
+  const own = JSON.parse(await create(first, "operator", "--ttl", "30m", "--json"));
+  const make = (name: string, body: object) =>
+    ask(second, name, own.token, { body: JSON.stringify(body) });
+  for (const ttlMs of [null, 3_600_000]) {
+    const answer = await make("POST /v1/sql-tokens", { mode: "operator", ttlMs });
+    expect(await answer.text()).toContain("it would outlive yours");
+  }
+  expect((await make("POST /v1/tokens", { ttlMs: 3_600_000 })).status).toBe(403);
+  const made = async (name: string, body: object) =>
+    (await (await make(name, body)).json()) as { id: string; token: string; expiresAtMs: number };
+  const viewer = await made("POST /v1/sql-tokens", { mode: "viewer" });
+  const invitation = await made("POST /v1/tokens", {});
+  // Tokens contain whole seconds.
+  const endMs = Math.ceil(own.expiresAtMs / 1_000) * 1_000;
+  expect([viewer.expiresAtMs, invitation.expiresAtMs]).toEqual([endMs, endMs]);
+  expect((await ask(first, "GET /v1/status", viewer.token)).status).toBe(200);
+  await first.command("token", "revoke", own.id);
+  expect((await ask(first, "GET /v1/status", viewer.token)).status).toBe(401);
+  expect(await first.command("token", "list")).not.toContain(invitation.id);
+});
+
 test("a request that was begun before the revocation of its token cannot be finished after it", async () => {
   const { id, token } = JSON.parse(await create(first, "operator", "--json"));
   const held = ["POST /v1/sql-tokens", "POST /v1/uploads"].map((name) => {
