@@ -194,7 +194,15 @@ export class Departure implements Component {
     if (member !== undefined && member.state !== "removing") {
       const { approvals, needed } = removalVote(state, node);
       const votes = { approvals: approvals.length, needed };
-      return { node, isRemoved: false, isVoting: true, ...votes, lost: [], token: null };
+      return {
+        node,
+        isRemoved: false,
+        isVoting: true,
+        ...votes,
+        lost: [],
+        token: null,
+        invited: [],
+      };
     }
     const token = await this.#withdraw(tokenId);
     const endMs = clock.monotonicMs() + REMOVAL_TIMEOUT_MS;
@@ -206,7 +214,19 @@ export class Departure implements Component {
     for (const [name, { group }] of held) {
       if ((await unlessRefused(keeper.standingOf(group, node))) === "alone") lost.push(name);
     }
-    return { node, isRemoved: true, isVoting: isVoting(), approvals: 0, needed: 0, lost, token };
+    const invited = [...system.state().members.values()]
+      .filter(({ sponsor, state }) => sponsor === node && state === "active")
+      .map(({ id }) => id);
+    return {
+      node,
+      isRemoved: true,
+      isVoting: isVoting(),
+      approvals: 0,
+      needed: 0,
+      lost,
+      token,
+      invited,
+    };
   }
 
   /** Revokes a removed node's join token, which may admit it again with a new key. Returns its id if that is forbidden. */

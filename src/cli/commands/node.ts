@@ -55,7 +55,7 @@ const removeCommand = command({
     }
     const ended = await sqlTokensOf(client, wanted);
     const answer = await client.ask("DELETE /v1/nodes/{node}", { node: wanted });
-    const { approvals, isRemoved, isVoting, lost, needed, node, token } = answer;
+    const { approvals, invited, isRemoved, isVoting, lost, needed, node, token } = answer;
     if (!isRemoved) {
       const all = [status.node, ...status.peers];
       const others = status.peers.filter(
@@ -92,6 +92,12 @@ const removeCommand = command({
     hints.push(
       `If somebody else has its disk, replace the secrets of the network that are on it: \`mycelium node rekey\`${isValidator ? " and `mycelium ca --replace`" : ""}`,
     );
+    if (invited.length > 0) {
+      const names = invited.map((id) => calledNode(id, [status.node, ...status.peers])).join(", ");
+      hints.push(
+        `These nodes joined with its tokens, and stay: ${names}. Remove those that you do not know.`,
+      );
+    }
     if (isVoting) hints.push("Its vote still counts until more of the others can be reached.");
     return { json: answer, text: `Removed ${node}`, hints };
   },

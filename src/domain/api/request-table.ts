@@ -344,7 +344,7 @@ export const REQUESTS = {
      * How many validators want the node removed and how many are needed; both are 0 once it is removed and has no
      * rights any more. `isVoting` stays true while Raft groups still count its vote, because too few others can be
      * reached to continue without it. `lost`: the shards of which no other node has the data. `token`: a join token that
-     * the removed node has used, and that this node may not revoke.
+     * the removed node has used, and that this node may not revoke. `invited`: the members that have joined with its tokens.
      */
     answer: object({
       node: nodeIdShape,
@@ -354,6 +354,7 @@ export const REQUESTS = {
       needed: integer(),
       lost: added(list(text(64), 256), []),
       token: added(nullable(text(64)), null),
+      invited: added(list(nodeIdShape, NODES_MAX), []),
     }),
     waitMs: LEAVE_MS,
   },

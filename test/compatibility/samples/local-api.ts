@@ -285,6 +285,7 @@ export const localApiSamples: readonly Sample[] = [
     needed: 2,
     lost: [],
     token: null,
+    invited: [],
   }),
   api("drain request", REQUESTS["POST /v1/nodes/{node}/drain"].body, { forMs: 7_200_000 }),
   api("duties answer", REQUESTS["GET /v1/nodes/{node}/duties"].answer, {
@@ -303,11 +304,11 @@ export const localApiSamples: readonly Sample[] = [
     tokens: [
       {
         ...{ id: "0f3a", kind: "join", right: "validator", usesLeft: 1, node: third.nodeId },
-        ...{ createdAtMs: NOW_MS, expiresAtMs: null, state: "valid" },
+        ...{ createdAtMs: NOW_MS, expiresAtMs: null, state: "valid", madeWith: null },
       },
       {
         ...{ id: "0f3b", kind: "api", right: "viewer", usesLeft: null, node: third.nodeId },
-        ...{ createdAtMs: NOW_MS, expiresAtMs: NOW_MS, state: "expired" },
+        ...{ createdAtMs: NOW_MS, expiresAtMs: NOW_MS, state: "expired", madeWith: null },
       },
     ],
   }),

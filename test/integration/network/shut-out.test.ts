@@ -54,8 +54,12 @@ test("a removed node's key, tokens and invitations are worthless within 5 s", as
   const invitation = await ben.command("token", "create");
   const ask = lab.sql(token);
   expect(await ask(cleo, "CREATE TABLE notes (text TEXT)")).toMatchObject({ kind: "ok" });
-  await founder.command("node", "remove", ben.id);
+  const planted = await lab.machine("planted");
+  const own = await ben.command("token", "create");
+  await planted.command("join", own, "--node-name", "planted", ...planted.portFlags);
+  const removal = await founder.run(["node", "remove", ben.id]);
   const removedAtMs = Date.now();
+  expect(removal.error).toContain("These nodes joined with its tokens, and stay: planted");
   for (const node of [founder, cleo, dora, miner]) {
     const headers = { "Mycelium-Consistency": "local" };
     await until(`the end of its token on ${node.state}`, async () => {
@@ -64,6 +68,7 @@ test("a removed node's key, tokens and invitations are worthless within 5 s", as
     });
   }
   expect(Date.now() - removedAtMs).toBeLessThan(5_000);
+  await founder.command("node", "remove", "planted");
   await ben.kill();
   const others = [founder, cleo, dora, miner];
   await refusedBy(await started(Thief.of(ben)), others);
