@@ -65,25 +65,37 @@ static void **importedFunction(const struct dl_phdr_info *program, const char *n
   return 0;
 }
 
-static int replaceAccept(struct dl_phdr_info *program, size_t size, void *isDone) {
-  void **slot = importedFunction(program, "accept4");
+typedef struct {
+  const char *name;
+  void *function;
+  int isDone;
+} Replacement;
+
+static int replaceIn(struct dl_phdr_info *program, size_t size, void *given) {
+  Replacement *wanted = given;
+  void **slot = importedFunction(program, wanted->name);
   if (slot) {
     /* Some linkers let the loader write-protect it. */
     uintptr_t pageSize = (uintptr_t)sysconf(_SC_PAGESIZE);
     void *page = (void *)((uintptr_t)slot & ~(pageSize - 1));
     if (mprotect(page, pageSize, PROT_READ | PROT_WRITE) == 0) {
-      *slot = (void *)acceptInTurns;
-      *(int *)isDone = 1;
+      *slot = wanted->function;
+      wanted->isDone = 1;
     }
   }
   /* The program itself comes first, its libraries are left as they are. */
   return 1;
 }
 
+/* Has the program call `function` instead of a library's function of this name. 1 when done. */
+static int replaceImported(const char *name, void *function) {
+  Replacement wanted = {name, function, 0};
+  dl_iterate_phdr(replaceIn, &wanted);
+  return wanted.isDone;
+}
+
 /* For all listeners of this process. 1 when done. */
 int mycelium_bound_accepts(int perTurnMax) {
-  int isDone = 0;
   acceptsPerTurnMax = perTurnMax;
-  dl_iterate_phdr(replaceAccept, &isDone);
-  return isDone;
+  return replaceImported("accept4", (void *)acceptInTurns);
 }

@@ -380,6 +380,7 @@ static int defineFunctions(Guard *guard, const FunctionRow *rows, size_t count) 
 
 /* Not SQLite's business, but this is the one library that every node has. */
 #include "accept-turns.h"
+#include "socket-reads.h"
 #include "files.h"
 #include "connections.h"
 #include "confine.h"

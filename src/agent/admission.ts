@@ -200,7 +200,12 @@ export class Admission implements Component {
     const endMs = endOf(request, nowMs, maker);
     const expiresAtMs = Number.isFinite(endMs) ? endMs : null;
     const id = toHex(this.#parts.secretBytes(TOKEN_ID_SIZE_BYTES));
-    const { authority } = await system.ask("noteSqlToken", { id, mode, expiresAtMs, ...madeWith(maker) });
+    const { authority } = await system.ask("noteSqlToken", {
+      id,
+      mode,
+      expiresAtMs,
+      ...madeWith(maker),
+    });
     const token = createSqlToken(state.key, {
       ...{ id, networkId: state.network.id, mode, nowMs, expiresAtMs },
       authority: authority.length === 0 ? "" : sha256Hex(authority),
@@ -243,7 +248,13 @@ type Listed = Answer<"GET /v1/tokens">["tokens"][number];
 
 function listed(state: SystemState, id: string, token: TokenRecord, nowMs: number): Listed {
   const { createdAtMs, expiresAtMs, kind, sponsor } = token;
-  const facts = { id, node: sponsor, createdAtMs, expiresAtMs, madeWith: token.madeWith?.id ?? null };
+  const facts = {
+    id,
+    node: sponsor,
+    createdAtMs,
+    expiresAtMs,
+    madeWith: token.madeWith?.id ?? null,
+  };
   const isForApi = kind === "sql" && (token.mode === "viewer" || token.mode === "operator");
   return {
     ...facts,

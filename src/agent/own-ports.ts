@@ -9,6 +9,7 @@ import { webCertificates } from "../adapters/certificates/index.ts";
 import { FileDirectory } from "../adapters/files/index.ts";
 import {
   boundAccepts,
+  boundReads,
   collectGarbage,
   dropFilePages,
   type PrometheusMetrics,
@@ -61,6 +62,7 @@ export async function openPorts(
   const workers = new WorkerHost(clock, life.onWriterStuck);
   const guardPath = await guardFile(directory);
   boundAccepts(guardPath);
+  boundReads(guardPath);
   const onDisk = { config, directory, guardPath, logger, network: network.id, workers };
   const ports: NodePorts = {
     ...host,

@@ -148,7 +148,11 @@ export class RunningNode {
   // Requests of people and programs.
 
   /** Passes a request to the component that answers it. Rejects if it is refused. */
-  async ask<N extends RequestName>(name: N, question: Question<N>, token?: SqlTokenClaims): Promise<Answer<N>> {
+  async ask<N extends RequestName>(
+    name: N,
+    question: Question<N>,
+    token?: SqlTokenClaims,
+  ): Promise<Answer<N>> {
     const answers = this.#components.flatMap(({ requests }) => requests?.[name] ?? []);
     return present(answers[0], `a component that answers ${name}`)(question, token);
   }

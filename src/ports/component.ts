@@ -11,7 +11,10 @@ import type { PeerHello } from "./transport.ts";
 
 /** Handlers for rows of the request table. `token` is missing if the owner of the machine asks. */
 export type Answers = {
-  readonly [N in RequestName]?: (question: Question<N>, token?: SqlTokenClaims) => Answer<N> | Promise<Answer<N>>;
+  readonly [N in RequestName]?: (
+    question: Question<N>,
+    token?: SqlTokenClaims,
+  ) => Answer<N> | Promise<Answer<N>>;
 };
 
 /** Answers another node's request. Rejecting tells that node the reason. */

@@ -2,7 +2,7 @@
  * Keeps connections to the HTTP port from using up all files that this process may open, which the log, databases and
  * links need. When there are too many, half of them are closed: from the addresses with the most, and of those the ones
  * that were silent for the longest time. So one sender cannot push out the others. The same is done when this process needs far
- * too much memory: Bun collects each message and a part of each body before we see it, and leaves answers in memory until they
+ * too much memory: Bun collects a part of each body before we see it, and leaves answers in memory until they
  * are read.
  *
  * Bun.serve has no limit and no event for connections, and loops when it cannot accept any. Our own listener in front

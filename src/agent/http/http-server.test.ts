@@ -1,8 +1,11 @@
 import { expect, test } from "bun:test";
 import { once } from "node:events";
+import { readdirSync } from "node:fs";
 import { connect } from "node:net";
 import { MemoryLogger, MemoryMetrics } from "../../../test/memory/index.ts";
-import { SystemClock } from "../../adapters/host/index.ts";
+import { until } from "../../../test/until.ts";
+import { boundReads, SystemClock } from "../../adapters/host/index.ts";
+import { GUARD_PATH } from "../../adapters/sqlite/testing/engine-fixture.ts";
 import { asNodeId } from "../../base/index.ts";
 import type { Answer, RequestName } from "../../domain/api/index.ts";
 import type { SqlService } from "../../ports/index.ts";
@@ -15,11 +18,14 @@ const host = {
   metrics: new MemoryMetrics(),
 };
 
-/** Serves strangers, and counts what they ask. */
+boundReads(GUARD_PATH);
+
+/** Serves strangers and the token "valid", and counts what they ask. At /chat a service takes WebSockets and reads nothing. */
 function serve() {
   const asked = { count: 0 };
-  const authorize = () => {
+  const authorize = (token: string) => {
     asked.count++;
+    if (token === "valid") return { ok: true, role: "read", expiresAtMs: Infinity } as const;
     return { ok: false, code: "UNAUTHORIZED", message: "a stranger" } as const;
   };
   const gateway = new SqlGateway({
@@ -30,9 +36,17 @@ function serve() {
     {
       gatewayOf: () => gateway,
       settled: () => null,
-      assertMay: () => ({ id: "a test", mode: "operator", issuer: asNodeId("a node"), expiresAtMs: null }),
+      assertMay: () => ({
+        id: "a test",
+        mode: "operator",
+        issuer: asNodeId("a node"),
+        expiresAtMs: null,
+      }),
       acted: () => {},
-      serve: () => null,
+      serve: (_, path) =>
+        path === "/chat"
+          ? Promise.resolve(new Response(new ReadableStream(), { status: 101 }))
+          : null,
       ask: async <N extends RequestName>() => {
         asked.count++;
         return new Response("metric 1\n") as Answer<N>;
@@ -140,3 +154,71 @@ test("a hundred WebSockets that connect at the same moment get in, behind others
   expect(asked.count).toBe(0);
   await server.cut();
 });
+
+const LONG = Buffer.alloc(4_000_000, " ");
+
+/** The head of a text message, masked with zeros. */
+function headOf(sizeBytes: number): Buffer {
+  const head = Buffer.from([0x81, 0xff, ...Array<number>(12).fill(0)]);
+  head.writeUInt32BE(sizeBytes, 6);
+  return head;
+}
+
+/** A hello that is followed by so many blanks. */
+function helloOf(blankCount: number): Buffer {
+  const text = Buffer.from('{"type":"hello","jwt":"valid"}');
+  return Buffer.concat([headOf(text.length + blankCount), text, LONG.subarray(0, blankCount)]);
+}
+
+/** A WebSocket from this address that has sent these bytes. */
+async function opened(port: number, path: string, localAddress: string, ...sent: Buffer[]) {
+  const socket = connect({ port, host: "127.0.0.1", localAddress }).on("error", () => {});
+  socket.write(
+    `GET ${path} HTTP/1.1\r\nhost: x\r\nupgrade: websocket\r\nconnection: upgrade\r\n` +
+      "sec-websocket-version: 13\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n",
+  );
+  await once(socket, "data");
+  const client = { socket, heard: "" };
+  socket.on("data", (piece) => (client.heard += piece));
+  for (const piece of sent) socket.write(piece);
+  return client;
+}
+
+test.each([
+  ["strangers that never end a message", "/", [headOf(LONG.length + 1), LONG], 0],
+  ["strangers that never end one to a service", "/chat", [headOf(LONG.length + 1), LONG], 8],
+  ["clients that never end a message", "/", [helloOf(0), headOf(LONG.length + 1), LONG], 16],
+  ["clients that stay after a long message", "/", [helloOf(0), helloOf(LONG.length)], 16],
+])(
+  "WebSockets cannot fill the memory: %s",
+  async (_, path, sent, keptMax) => {
+    const { port, server } = serve();
+    const honest = await opened(port, "/", "127.0.0.2", helloOf(0), helloOf(LONG.length));
+    const crowd = await Promise.all(
+      Array.from({ length: 30 }, () => opened(port, path, "127.0.0.3", ...sent)),
+    );
+    const openCount = () => crowd.filter(({ socket }) => !socket.closed).length;
+    await until("the end of most sockets", () => openCount() <= keptMax);
+    honest.socket.write(helloOf(LONG.length));
+    await until("three answers", () => honest.heard.match(/hello_ok/g)?.length === 3);
+    await server.cut();
+  },
+  60_000,
+);
+
+test("WebSockets that were closed keep no memory while their clients do not hang up", async () => {
+  const { port, server } = serve();
+  const fileCount = () => readdirSync("/proc/self/fd").length;
+  const before = fileCount();
+  const crowd = [];
+  for (let i = 0; i < 40; i++) {
+    // Blanks are no request, so the node closes the WebSocket.
+    const { socket } = await opened(port, "/", "127.0.0.3", helloOf(0), headOf(LONG.length), LONG);
+    socket.allowHalfOpen = true;
+    crowd.push(socket);
+    await once(socket, "end");
+  }
+  expect(fileCount() - before - crowd.length).toBeLessThanOrEqual(16);
+  for (const socket of crowd) socket.destroy();
+  await server.cut();
+}, 60_000);

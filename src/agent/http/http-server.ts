@@ -6,7 +6,6 @@
 import { chmodSync, rmSync } from "node:fs";
 import { CrowdWatch } from "../../adapters/host/index.ts";
 import {
-  fromUtf8,
   isLoopback,
   MyceliumError,
   messageOf,
@@ -17,7 +16,6 @@ import {
 } from "../../base/index.ts";
 import {
   type Answer,
-  API_BODY_SIZE_MAX,
   type Question,
   REQUESTS,
   type RequestName,
@@ -37,11 +35,13 @@ import {
 import type { NewAct } from "./acts.ts";
 import { freePort, portError } from "./free-port.ts";
 import { pageResponse, wantsPage } from "./page.ts";
-import { boundedBody, errorResponse, jsonResponse, refusal, whileAllowed } from "./responses.ts";
+import { bodyOf, errorResponse, jsonResponse, refusal, whileAllowed } from "./responses.ts";
 import { ServiceSocket } from "./service-socket.ts";
 import {
+  clientOf,
   type OpenSocket,
   SOCKETS,
+  type SocketClient,
   upgradeToService,
   upgradeToSql,
   wantsSocket,
@@ -90,7 +90,11 @@ export interface HttpHandlers {
   /** Called after each request that changes something. */
   readonly acted: (act: NewAct) => void;
   /** Answers requests of the request table. */
-  readonly ask: <N extends RequestName>(name: N, question: Question<N>, token?: SqlTokenClaims) => Promise<Answer<N>>;
+  readonly ask: <N extends RequestName>(
+    name: N,
+    question: Question<N>,
+    token?: SqlTokenClaims,
+  ) => Promise<Answer<N>>;
   /** Has a service answer. Null if there is none at this path or, if `path` is null, with the request's host name. */
   readonly serve: (
     request: RelayedRequest,
@@ -250,16 +254,19 @@ export class HttpServer {
     if (wantsPage(request, path)) return pageResponse();
     if (!isSql) return this.#ask(request, path, server, origin);
     const settled = origin.local ? null : this.#handlers.settled();
-    if (settled === null) return this.#sql(request, path, server, origin);
-    return settled.then(() => this.#sql(request, path, server, origin));
+    const client = wantsSqlSocket(request, path) ? clientOf(origin) : null;
+    if (settled === null) return this.#sql(request, client, server, origin);
+    return settled.then(() => this.#sql(request, client, server, origin));
   }
 
-  #serve(request: Request, path: string | null, server: Server, { address }: RequestOrigin) {
+  #serve(request: Request, path: string | null, server: Server, origin: RequestOrigin) {
     const { serve } = this.#handlers;
+    const { address } = origin;
     if (!wantsSocket(request)) return serve(request, path, address);
+    const client = clientOf(origin);
     const socket = new ServiceSocket();
     const answer = serve(socket.requestOf(request), path, address);
-    return answer?.then((one) => upgradeToService(request, server, socket, one)) ?? null;
+    return answer?.then((one) => upgradeToService(request, server, client, socket, one)) ?? null;
   }
 
   /** Answers a request according to the request table. */
@@ -296,7 +303,11 @@ export class HttpServer {
         });
       };
       try {
-        const given = await this.#handlers.ask(found.name, question as Question<RequestName>, asker);
+        const given = await this.#handlers.ask(
+          found.name,
+          question as Question<RequestName>,
+          asker,
+        );
         note("");
         if (given instanceof Response) return given;
         const isMasked = asker?.mode === "viewer" && forViewers !== undefined;
@@ -348,10 +359,11 @@ export class HttpServer {
     throw new MyceliumError("OVERLOADED", message);
   }
 
-  #sql(request: Request, path: string, server: Server, origin: RequestOrigin) {
+  /** `client` is null unless the request is for a WebSocket. */
+  #sql(request: Request, client: SocketClient | null, server: Server, origin: RequestOrigin) {
     try {
       const gateway = this.#handlers.gatewayOf(request.headers.get(SHARD_HEADER), request.url);
-      if (wantsSqlSocket(request, path)) return upgradeToSql(request, server, gateway, origin);
+      if (client !== null) return upgradeToSql(request, server, client, gateway, origin);
       return gateway.handle(request, origin);
     } catch (error) {
       return refusalResponse(error);
@@ -362,36 +374,6 @@ export class HttpServer {
     this.#host.logger.error("http request failed", { reason: messageOf(error) });
     return errorResponse(500, "INTERNAL", "Cannot answer: an internal error; see this node's log");
   }
-}
-
-/** `check` throws once the token is no longer valid. The client decides when its body ends, and could wait until it was revoked. */
-async function bodyOf(
-  request: Request,
-  row: NonNullable<RequestRow["body"]>,
-  check: () => void,
-): Promise<unknown> {
-  if ("isLong" in row) return piecesWhileAllowed(request.body ?? new Blob([]).stream(), check);
-  const bytes = await boundedBody(request, API_BODY_SIZE_MAX);
-  check();
-  if (typeof row !== "function") return bytes;
-  let json: unknown;
-  try {
-    json = JSON.parse(fromUtf8(bytes) || "{}");
-  } catch (error) {
-    const message = "Cannot read the request: it is not JSON";
-    throw new MyceliumError("MALFORMED", message, { cause: error });
-  }
-  return row(json, "the request");
-}
-
-function piecesWhileAllowed(body: ReadableStream<Uint8Array>, check: () => void) {
-  const checked = new TransformStream<Uint8Array, Uint8Array>({
-    transform: (piece, controller) => {
-      check();
-      controller.enqueue(piece);
-    },
-  });
-  return body.pipeThrough(checked);
 }
 
 function noSuchRequest(

@@ -2,11 +2,13 @@
 
 import {
   type ErrorCode,
+  fromUtf8,
   InvariantError,
   MyceliumError,
   messageOf,
   readAtMost,
 } from "../../base/index.ts";
+import { API_BODY_SIZE_MAX, type RequestRow } from "../../domain/api/index.ts";
 import type { Clock } from "../../ports/index.ts";
 import { statusOf } from "../../runtime/gateway/index.ts";
 
@@ -90,4 +92,34 @@ export async function boundedBody(request: Request, sizeBytesMax: number): Promi
     if (error instanceof MyceliumError) throw error;
     throw new MyceliumError("MALFORMED", "Cannot read the request: it broke off", { cause: error });
   }
+}
+
+/** `check` throws once the token is no longer valid. The client decides when its body ends, and could wait until it was revoked. */
+export async function bodyOf(
+  request: Request,
+  row: NonNullable<RequestRow["body"]>,
+  check: () => void,
+): Promise<unknown> {
+  if ("isLong" in row) return piecesWhileAllowed(request.body ?? new Blob([]).stream(), check);
+  const bytes = await boundedBody(request, API_BODY_SIZE_MAX);
+  check();
+  if (typeof row !== "function") return bytes;
+  let json: unknown;
+  try {
+    json = JSON.parse(fromUtf8(bytes) || "{}");
+  } catch (error) {
+    const message = "Cannot read the request: it is not JSON";
+    throw new MyceliumError("MALFORMED", message, { cause: error });
+  }
+  return row(json, "the request");
+}
+
+function piecesWhileAllowed(body: ReadableStream<Uint8Array>, check: () => void) {
+  const checked = new TransformStream<Uint8Array, Uint8Array>({
+    transform: (piece, controller) => {
+      check();
+      controller.enqueue(piece);
+    },
+  });
+  return body.pipeThrough(checked);
 }

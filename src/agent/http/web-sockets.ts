@@ -1,7 +1,9 @@
 /** WebSockets of clients: connects Bun's sockets with those who answer them, which are the SQL gateway (Hrana) and services. */
 
+import { lastReadFile } from "../../adapters/host/index.ts";
 import { sourceOf } from "../../base/index.ts";
 import type { RequestOrigin, SqlGateway } from "../../runtime/gateway/index.ts";
+import { type MessagePlace, MessageRoom } from "./message-room.ts";
 import { errorResponse } from "./responses.ts";
 import type { ServiceSocket } from "./service-socket.ts";
 
@@ -12,10 +14,9 @@ const SUBPROTOCOLS = ["hrana3", "hrana2", "hrana1"];
  * first.
  */
 const MESSAGE_SIZE_MAX = 4 << 20;
-/** Clients that have not sent their hello yet. Their messages may take 32 MB in total, so more of them wait for a place. */
-const STRANGER_COUNT_MAX = 8;
-/** How long such a client keeps its place while others wait. */
-const HELLO_MS = 2_000;
+/** Strangers can open the sockets of services, so these have a room of their own. That for SQL is as large as for bodies over HTTP. */
+const SERVICES_ROOM = new MessageRoom(32 << 20, MESSAGE_SIZE_MAX);
+const SQL_ROOM = new MessageRoom(64 << 20, MESSAGE_SIZE_MAX);
 /** In bytes. A client that leaves more unread is disconnected. */
 const UNREAD_SIZE_MAX = 64 << 20;
 /** In seconds. Bun sends pings, and closes the connection after this time without an answer. */
@@ -28,21 +29,34 @@ const PINGS_PER_TURN_MAX = 16;
 
 /** Whoever answers a client's WebSocket. */
 interface Session {
-  /** Whether the client may stay however many others come. */
+  /** Whether the client may send long messages. */
   readonly isAdmitted: boolean;
   receive(message: string | Uint8Array): void;
   drained(): void;
   end(code: number, reason: string): Promise<void> | void;
 }
 
-export interface OpenSocket {
-  /** The client's address; empty on the Unix socket. Bun's `remoteAddress` is undefined if the client has left. */
+export interface SocketClient {
+  readonly file: number;
+  /** Empty on the Unix socket. */
   readonly address: string;
+}
+
+/** Must be called at once by the server's handler: later the client may have left, and other sockets have been read. */
+export function clientOf({ address }: RequestOrigin): SocketClient {
+  return { file: lastReadFile(), address: sourceOf(address?.() ?? "") };
+}
+
+export interface OpenSocket {
+  readonly client: SocketClient;
+  readonly room: MessageRoom;
   readonly open: (socket: Bun.ServerWebSocket<OpenSocket>) => Session;
-  openedAtMs: number;
   session: Session | null;
+  place: MessagePlace | null;
   pingsThisTurn: number;
 }
+
+const UNOPENED = { session: null, place: null, pingsThisTurn: 0 };
 
 /** Whether a request asks for a WebSocket on the path where libSQL's clients do. */
 export function wantsSqlSocket(request: Request, path: string): boolean {
@@ -57,13 +71,14 @@ export function wantsSocket(request: Request): boolean {
 export function upgradeToService(
   request: Request,
   server: Bun.Server<OpenSocket>,
+  client: SocketClient,
   socket: ServiceSocket,
   answer: Response,
 ): Response | undefined {
   const { body, headers, status } = answer;
   if (status !== 101 || body === null) return answer;
-  const open: OpenSocket["open"] = (client) => socket.open(client, body);
-  const data = { address: "", open, openedAtMs: 0, session: null, pingsThisTurn: 0 };
+  const open: OpenSocket["open"] = (opened) => socket.open(opened, body);
+  const data = { ...UNOPENED, client, open, room: SERVICES_ROOM };
   if (server.upgrade(request, { data, headers })) return undefined;
   void body.cancel();
   return errorResponse(400, "BAD_ARGUMENT", "Cannot open the WebSocket: the handshake is invalid");
@@ -73,9 +88,10 @@ export function upgradeToService(
 export function upgradeToSql(
   request: Request,
   server: Bun.Server<OpenSocket>,
+  client: SocketClient,
   gateway: SqlGateway,
   origin: RequestOrigin,
-): Promise<Response | undefined> | Response | undefined {
+): Response | undefined {
   const offered = request.headers
     .get("sec-websocket-protocol")
     ?.toLowerCase()
@@ -89,47 +105,16 @@ export function upgradeToSql(
   const headers: Record<string, string> = {};
   if (chosen !== undefined) headers["sec-websocket-protocol"] = chosen;
   // The request no longer exists when the hello arrives.
-  const address = sourceOf(origin.address?.() ?? "");
-  const begin = gateway.connect(request, { ...origin, address: () => address });
+  const begin = gateway.connect(request, { ...origin, address: () => client.address });
   const open: OpenSocket["open"] = (socket) =>
     begin({
       send: (text) => void socket.sendText(text),
       close: (code, reason) => socket.close(code, reason),
       bufferedBytes: () => socket.getBufferedAmount(),
     });
-  const data = { address, open, openedAtMs: 0, session: null, pingsThisTurn: 0 };
-  const upgrade = () => {
-    if (server.upgrade(request, { data, headers })) return undefined;
-    const message = "Cannot open the WebSocket: the handshake is invalid";
-    return errorResponse(400, "BAD_ARGUMENT", message);
-  };
-  if (strangers.size < STRANGER_COUNT_MAX) return upgrade();
-  return new Promise((resolve) => {
-    const enter = () => resolve(upgrade());
-    waiting.set(enter, address);
-    request.signal.addEventListener("abort", () => waiting.delete(enter) && enter());
-    setTimeout(letIn, HELLO_MS);
-  });
-}
-
-const strangers = new Set<Bun.ServerWebSocket<OpenSocket>>();
-
-/** The clients that wait for a place: the function that lets each one in, and its address. */
-const waiting = new Map<() => void, string>();
-
-/** Gives free places to the addresses that have the fewest, so that one sender cannot keep the others out. */
-function letIn(): void {
-  const lateMs = performance.now() - HELLO_MS;
-  for (const socket of strangers) {
-    if (waiting.size > 0 && socket.data.openedAtMs <= lateMs) socket.terminate();
-  }
-  while (waiting.size > 0 && strangers.size < STRANGER_COUNT_MAX) {
-    const places = [...strangers].map(({ data }) => data.address);
-    const placesOf = (address: string) => places.filter((one) => one === address).length;
-    const [enter] = [...waiting].reduce((a, b) => (placesOf(b[1]) < placesOf(a[1]) ? b : a));
-    waiting.delete(enter);
-    enter();
-  }
+  const data = { ...UNOPENED, client, open, room: SQL_ROOM };
+  if (server.upgrade(request, { data, headers })) return undefined;
+  return errorResponse(400, "BAD_ARGUMENT", "Cannot open the WebSocket: the handshake is invalid");
 }
 
 export const SOCKETS: Bun.WebSocketHandler<OpenSocket> = {
@@ -138,13 +123,15 @@ export const SOCKETS: Bun.WebSocketHandler<OpenSocket> = {
   closeOnBackpressureLimit: true,
   idleTimeout: SILENCE_S,
   open: (socket) => {
-    socket.data.session = socket.data.open(socket);
-    socket.data.openedAtMs = performance.now();
-    if (!socket.data.session.isAdmitted) strangers.add(socket);
+    const { data } = socket;
+    const session = data.open(socket);
+    data.session = session;
+    const isAdmitted = () => session.isAdmitted;
+    data.place = data.room.enter({ ...data.client, isAdmitted, end: () => socket.terminate() });
   },
-  message: (socket, message) => {
-    socket.data.session?.receive(message);
-    if (socket.data.session?.isAdmitted === true && strangers.delete(socket)) letIn();
+  message: ({ data }, message) => {
+    data.place?.taken();
+    data.session?.receive(message);
   },
   ping: (socket) => {
     const { data } = socket;
@@ -153,7 +140,7 @@ export const SOCKETS: Bun.WebSocketHandler<OpenSocket> = {
   },
   drain: (socket) => socket.data.session?.drained(),
   close: async (socket, code, reason) => {
-    if (strangers.delete(socket)) letIn();
+    socket.data.place?.leave();
     await socket.data.session?.end(code, reason);
   },
 };

@@ -35,7 +35,11 @@ export const openCommand = command({
   },
   run: async ({ phone, role = "operator", ttl }, { client, terminal }) => {
     const { listen } = await client.ask("GET /v1/status");
-    const body = { mode: role, ttlMs: ttl === "never" ? null : (ttl ?? TTL_MS), mayEndSooner: ttl === undefined };
+    const body = {
+      mode: role,
+      ttlMs: ttl === "never" ? null : (ttl ?? TTL_MS),
+      mayEndSooner: ttl === undefined,
+    };
     const { expiresAtMs, id, token } = await client.ask("POST /v1/sql-tokens", { body });
     // The last one only works on the node's machine.
     const { remote } = terminal;

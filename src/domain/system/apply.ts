@@ -41,7 +41,9 @@ import {
   noteSqlToken,
   renewIsolation,
   setAuthority,
-  withdrawToken, withoutOrphans } from "./token-rules.ts";
+  withdrawToken,
+  withoutOrphans,
+} from "./token-rules.ts";
 
 const MARK_SIZE_BYTES = 8;
 

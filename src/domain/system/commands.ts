@@ -124,7 +124,11 @@ const SAID = {
   /** Ends that. */
   resume: object({ node: nodeIdShape }),
   /** A join token, with the validator's statement for its key. */
-  invite: object({ voucher: signedPartShape(STATEMENT_SIZE_MAX), uses: integer(1, 1_000), madeWith: optional(makerShape) }),
+  invite: object({
+    voucher: signedPartShape(STATEMENT_SIZE_MAX),
+    uses: integer(1, 1_000),
+    madeWith: optional(makerShape),
+  }),
   /** A token for clients was created. From now on it is listed and can be revoked. */
   noteSqlToken: object({
     id: tokenIdShape,

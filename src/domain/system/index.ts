@@ -13,12 +13,14 @@ export {
   DRAIN_MS_MAX,
   decodeCommand,
   isSignedByAuthor,
+  type Maker,
   type Said,
   SERVICE_NAME,
   SERVICE_ROUTE,
   SHARD_NAME,
   serviceFields,
-  signCommand, type Maker } from "./commands.ts";
+  signCommand,
+} from "./commands.ts";
 export { addSayings } from "./decision-rules.ts";
 export {
   ADDRESSES_LENGTH_MAX,

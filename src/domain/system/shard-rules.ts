@@ -13,6 +13,7 @@ import {
 } from "../../base/index.ts";
 import type { Said } from "./commands.ts";
 import { type Asked, accepted, refused, type Verdict } from "./refusal.ts";
+import { isOfService } from "./service-rules.ts";
 import {
   type MemberRecord,
   type ShardRecord,
@@ -21,7 +22,6 @@ import {
   withoutEntry,
 } from "./system-state.ts";
 
-import { isOfService } from "./service-rules.ts";
 /** Limit for shards, because each needs some files and timers on its nodes. */
 const SHARDS_MAX = 256;
 /** Names that a shard cannot have, besides `main`, because they have another meaning in commands. */

@@ -83,7 +83,11 @@ const recordShape = object({
 export type MemberRecord = TypeOf<typeof recordShape>;
 
 /** `sponsor`: the validator that created the token, which is only valid while that node is a validator. */
-const originFields = { sponsor: nodeIdShape, createdAtMs: timeShape, madeWith: optional(makerShape) };
+const originFields = {
+  sponsor: nodeIdShape,
+  createdAtMs: timeShape,
+  madeWith: optional(makerShape),
+};
 const joinTokenShape = object({
   kind: oneOf("join"),
   /** Public key for the secret in the token. */

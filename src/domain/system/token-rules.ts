@@ -4,7 +4,12 @@ import { equalBytes, sha256, toHex } from "../../base/index.ts";
 import { decodeGrantStatement, grantStatementSignedBy } from "../identity/index.ts";
 import type { Said } from "./commands.ts";
 import { type Asked, accepted, refused, type ValidatorAsked, type Verdict } from "./refusal.ts";
-import { isSqlTokenRevoked, type SystemState, type TokenRecord, validatorIn } from "./system-state.ts";
+import {
+  isSqlTokenRevoked,
+  type SystemState,
+  type TokenRecord,
+  validatorIn,
+} from "./system-state.ts";
 
 /** Expired tokens are kept this long, so that late users get the right error. */
 const KEPT_MS = 86_400_000;

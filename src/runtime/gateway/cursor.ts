@@ -159,7 +159,13 @@ class PieceReader {
   #wasIdle = false;
   #idle: Timer;
 
-  constructor(snapshot: SqlTransaction, statement: Statement, call: Call, clock: Clock, limits: GatewayLimits) {
+  constructor(
+    snapshot: SqlTransaction,
+    statement: Statement,
+    call: Call,
+    clock: Clock,
+    limits: GatewayLimits,
+  ) {
     this.#snapshot = snapshot;
     this.#statement = { ...statement, inPieces: true };
     this.#call = call;

@@ -1,6 +1,7 @@
 /** A gateway over `SingleNodeSql`, behind a real HTTP server on loopback. For libSQL's clients it looks like a node. */
 
 import {
+  clientOf,
   type OpenSocket,
   SOCKETS,
   upgradeToSql,
@@ -56,7 +57,7 @@ export function startGatewayNode(limits: Partial<GatewayLimits> = {}): GatewayNo
     websocket: SOCKETS,
     fetch: (request, server) =>
       wantsSqlSocket(request, new URL(request.url).pathname)
-        ? upgradeToSql(request, server, gateway, { local: false })
+        ? upgradeToSql(request, server, clientOf({ local: false }), gateway, { local: false })
         : gateway.handle(request, { local: false }),
   });
   return {

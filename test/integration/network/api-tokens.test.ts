@@ -107,7 +107,10 @@ test("only operators open the database of a service, where its secrets belong", 
   const body = JSON.stringify({ name: "service_shop", tables: [] });
   await ask(first, "POST /v1/shards", await create(first, "operator"), { body });
   const requests = [{ type: "execute", stmt: { sql: "SELECT * FROM sqlite_schema" } }];
-  const init = { headers: { "mycelium-shard": "service_shop" }, body: JSON.stringify({ requests }) };
+  const init = {
+    headers: { "mycelium-shard": "service_shop" },
+    body: JSON.stringify({ requests }),
+  };
   const statusFor = async (token: string) =>
     (await ask(first, "POST /v3/pipeline", token, init)).status;
   expect(await statusFor(await create(first, "operator"))).toBe(200);

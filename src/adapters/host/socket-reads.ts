@@ -1,0 +1,64 @@
+/** Decides how much Bun may read of single sockets (native/socket-reads.h). Without `boundReads` it reads all. */
+
+import { dlopen, FFIType, JSCallback, ptr } from "bun:ffi";
+import { assert } from "../../base/index.ts";
+
+/** Far more than are ever open: see `CrowdWatch`. */
+const FILE_COUNT_MAX = 65_536;
+/** Shared with the native code, which says what the numbers mean. */
+const allowances = new Int32Array(FILE_COUNT_MAX);
+const limits = new Map<number, ReadLimit>();
+let native: ReturnType<typeof openNative> | null = null;
+
+function openNative(guardPath: string) {
+  const { i32, ptr: pointer, u64 } = FFIType;
+  const { symbols } = dlopen(guardPath, {
+    mycelium_bound_reads: { args: [pointer, i32, pointer], returns: i32 },
+    mycelium_socket_id: { args: [i32], returns: u64 },
+    mycelium_cut_socket: { args: [i32, u64], returns: FFIType.void },
+  });
+  const askForMore = new JSCallback((file: number) => limits.get(file)?.usedUp(), { args: [i32] });
+  return { ...symbols, askForMore };
+}
+
+export function boundReads(guardPath: string): void {
+  native ??= openNative(guardPath);
+  const done = native.mycelium_bound_reads(ptr(allowances), FILE_COUNT_MAX, native.askForMore.ptr);
+  assert(done === 1, "this runtime reads sockets by another call than recv()");
+}
+
+/** The socket of a request, if it is called at once by the server's handler. */
+export function lastReadFile(): number {
+  return allowances[0] ?? 0;
+}
+
+export class ReadLimit {
+  readonly #file: number;
+  readonly #id: bigint;
+  /** Called inside Bun's read, so it must not close a socket. Unless it calls `allow`, it is called again in the next turn. */
+  readonly usedUp: () => void;
+
+  constructor(file: number, usedUp: () => void) {
+    this.#file = file;
+    this.#id = native?.mycelium_socket_id(file) ?? 0n;
+    this.usedUp = usedUp;
+    limits.set(file, this);
+  }
+
+  /** So many bytes may be read from now on. */
+  allow(sizeBytes: number): void {
+    if (limits.get(this.#file) === this) allowances[this.#file] = sizeBytes + 1;
+  }
+
+  /** Must be called when the socket is closed, because the next one may get its number. */
+  lift(): void {
+    if (limits.get(this.#file) !== this) return;
+    limits.delete(this.#file);
+    allowances[this.#file] = 0;
+  }
+
+  /** Has Bun close the socket in the next turn, if it still has it. */
+  cut(): void {
+    native?.mycelium_cut_socket(this.#file, this.#id);
+  }
+}
