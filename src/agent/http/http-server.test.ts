@@ -11,6 +11,7 @@ import type { Answer, RequestName } from "../../domain/api/index.ts";
 import type { SqlService } from "../../ports/index.ts";
 import { SqlGateway } from "../../runtime/gateway/index.ts";
 import { HttpServer } from "./http-server.ts";
+import { wantsSocket } from "./web-sockets.ts";
 
 const host = {
   clock: new SystemClock(),
@@ -222,3 +223,10 @@ test("WebSockets that were closed keep no memory while their clients do not hang
   for (const socket of crowd) socket.destroy();
   await server.cut();
 }, 60_000);
+
+test("only GET asks for a WebSocket", () => {
+  const headers = { upgrade: "websocket" };
+  const wants = (method: string) =>
+    wantsSocket(new Request("http://node/chat", { method, headers }));
+  expect(["GET", "HEAD", "POST"].map(wants)).toEqual([true, false, false]);
+});

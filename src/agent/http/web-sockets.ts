@@ -64,7 +64,7 @@ export function wantsSqlSocket(request: Request, path: string): boolean {
 }
 
 export function wantsSocket(request: Request): boolean {
-  return request.headers.get("upgrade")?.toLowerCase() === "websocket";
+  return request.method === "GET" && request.headers.get("upgrade")?.toLowerCase() === "websocket";
 }
 
 /** The service's answer, if it refuses the WebSocket. */
