@@ -195,7 +195,7 @@ export class Departure implements Component {
     if (member !== undefined && member.state !== "removing") {
       const { approvals, needed } = removalVote(state, node);
       const votes = { approvals: approvals.length, needed };
-      const nothing = { lost: [], token: null, endedTokens: [] };
+      const nothing = { lost: [], token: null, endedTokens: [], invited: [] };
       return { node, isRemoved: false, isVoting: true, ...votes, ...nothing };
     }
     const token = await this.#withdraw(tokenId);
@@ -208,7 +208,11 @@ export class Departure implements Component {
     for (const [name, { group }] of held) {
       if ((await unlessRefused(keeper.standingOf(group, node))) === "alone") lost.push(name);
     }
-    const effects = { lost, token, endedTokens: clientTokensOf(state, node, clock.wallMs()) };
+    const invited = [...system.state().members.values()]
+      .filter(({ sponsor, state }) => sponsor === node && state === "active")
+      .map(({ id }) => id);
+    const endedTokens = clientTokensOf(state, node, clock.wallMs());
+    const effects = { lost, token, endedTokens, invited };
     return { node, isRemoved: true, isVoting: isVoting(), approvals: 0, needed: 0, ...effects };
   }
 

@@ -118,6 +118,7 @@ test("a service reads what names servers, by whatever path, and nothing beside t
       hosts: readFrom("/usr/lib/../../etc/hosts"),
       own: `fs.readFileSync("/proc/self/status", "latin1").includes("\\nPid:\\t" + process.pid + "\\n")`,
       libraries: `fs.readdirSync("/usr/lib").length > 0`,
+      keys: `fs.readdirSync("/etc/ssl")`,
       above: readFrom("/usr/lib/../../etc/passwd"),
       root: readFrom("/proc/self/root/etc/passwd"),
       agent: readFrom(`/proc/${agent}/maps`),
@@ -133,7 +134,7 @@ test("a service reads what names servers, by whatever path, and nothing beside t
     ...{ hosts: "true", own: "true", libraries: "true" },
     ...{ above: "EACCES", root: "EACCES", agent: "EACCES", threads: "EACCES", written: "EACCES" },
     ...{ made: refused, moved: refused, removed: refused, linked: refused },
-    many: "EMFILE",
+    ...{ keys: "EACCES", many: "EMFILE" },
   });
 });
 
@@ -325,6 +326,15 @@ test("a service cannot keep a processor busy with hundreds of threads", async ()
     return new Response("begun");`);
   expect(await answerOf(service)).toBe("begun");
   expect(await service.ended).toContain("threads, needed at most 100");
+}, 20_000);
+
+test("machine code cannot hide its memory by ending its first thread", async () => {
+  const exitThread = process.arch === "x64" ? 60 : 93;
+  const service = serviceOf(
+    `setTimeout(() => ${call("syscall", exitThread, 0)}, 100); return new Response("begun");`,
+  );
+  expect(await answerOf(service)).toBe("begun");
+  expect(await service.ended).toBe("its first thread ended");
 }, 20_000);
 
 test("a service that prints or asks without end does not keep its agent busy", async () => {

@@ -6,7 +6,6 @@
 import { chmodSync, rmSync } from "node:fs";
 import { CrowdWatch } from "../../adapters/host/index.ts";
 import {
-  fromUtf8,
   isLoopback,
   MyceliumError,
   messageOf,
@@ -17,13 +16,13 @@ import {
 } from "../../base/index.ts";
 import {
   type Answer,
-  API_BODY_SIZE_MAX,
   type Question,
   REQUESTS,
   type RequestName,
   type RequestRow,
   requestsAt,
 } from "../../domain/api/index.ts";
+import type { SqlTokenClaims } from "../../domain/identity/index.ts";
 import type { Host } from "../../ports/index.ts";
 import {
   isEndpoint,
@@ -36,11 +35,13 @@ import {
 import type { NewAct } from "./acts.ts";
 import { freePort, portError } from "./free-port.ts";
 import { pageResponse, wantsPage } from "./page.ts";
-import { boundedBody, errorResponse, jsonResponse, refusal, whileAllowed } from "./responses.ts";
+import { bodyOf, errorResponse, jsonResponse, refusal, whileAllowed } from "./responses.ts";
 import { ServiceSocket } from "./service-socket.ts";
 import {
+  clientOf,
   type OpenSocket,
   SOCKETS,
+  type SocketClient,
   upgradeToService,
   upgradeToSql,
   wantsSocket,
@@ -80,16 +81,20 @@ export interface HttpHandlers {
   readonly gatewayOf: (shard: string | null, url: string) => SqlGateway;
   /** Null if clients with tokens can be answered at once, else resolves when they can. See `System.settled`. */
   readonly settled: () => Promise<void> | null;
-  /** Throws unless a client on PORT may send a request, and returns who it is and its role: see `Admission.assertMay`. */
+  /** Throws unless a client on PORT may send a request, and returns what its token says: see `Admission.assertMay`. */
   readonly assertMay: (
     may: RequestRow["may"],
     header: string | null,
     address: () => string,
-  ) => { readonly who: string; readonly mode: string };
+  ) => SqlTokenClaims;
   /** Called after each request that changes something. */
   readonly acted: (act: NewAct) => void;
   /** Answers requests of the request table. */
-  readonly ask: <N extends RequestName>(name: N, question: Question<N>) => Promise<Answer<N>>;
+  readonly ask: <N extends RequestName>(
+    name: N,
+    question: Question<N>,
+    token?: SqlTokenClaims,
+  ) => Promise<Answer<N>>;
   /** Has a service answer. Null if there is none at this path or, if `path` is null, with the request's host name. */
   readonly serve: (
     request: RelayedRequest,
@@ -249,16 +254,19 @@ export class HttpServer {
     if (wantsPage(request, path)) return pageResponse();
     if (!isSql) return this.#ask(request, path, server, origin);
     const settled = origin.local ? null : this.#handlers.settled();
-    if (settled === null) return this.#sql(request, path, server, origin);
-    return settled.then(() => this.#sql(request, path, server, origin));
+    const client = wantsSqlSocket(request, path) ? clientOf(origin) : null;
+    if (settled === null) return this.#sql(request, client, server, origin);
+    return settled.then(() => this.#sql(request, client, server, origin));
   }
 
-  #serve(request: Request, path: string | null, server: Server, { address }: RequestOrigin) {
+  #serve(request: Request, path: string | null, server: Server, origin: RequestOrigin) {
     const { serve } = this.#handlers;
+    const { address } = origin;
     if (!wantsSocket(request)) return serve(request, path, address);
+    const client = clientOf(origin);
     const socket = new ServiceSocket();
     const answer = serve(socket.requestOf(request), path, address);
-    return answer?.then((one) => upgradeToService(request, server, socket, one)) ?? null;
+    return answer?.then((one) => upgradeToService(request, server, client, socket, one)) ?? null;
   }
 
   /** Answers a request according to the request table. */
@@ -273,12 +281,19 @@ export class HttpServer {
     const found = here.find(({ method }) => method === wanted);
     if (found === undefined) return noSuchRequest(request.method, path, here);
     const { body, forViewers, may, waitMs }: RequestRow = REQUESTS[found.name];
-    let asker = { who: "the owner of the machine", mode: "owner" };
+    let asker: SqlTokenClaims | undefined;
+    const token = request.headers.get("authorization");
+    const check = () => {
+      if (local || may === "anyone") return;
+      asker = this.#handlers.assertMay(may, token, address ?? (() => ""));
+    };
     const answer = async () => {
-      const question = { ...found.words, ...(body && { body: await bodyOf(request, body) }) };
+      const sent = body && { body: await bodyOf(request, body, check) };
+      const question = { ...found.words, ...sent };
       const note = (refusal: string) => {
         if (wanted === "GET" || may === "anyone") return;
-        const from = { by: asker.who, address: address?.() ?? "" };
+        const by = asker === undefined ? "the owner of the machine" : `token ${asker.id}`;
+        const from = { by, address: address?.() ?? "" };
         this.#handlers.acted({
           ...found,
           request: found.name,
@@ -288,10 +303,14 @@ export class HttpServer {
         });
       };
       try {
-        const given = await this.#handlers.ask(found.name, question as Question<RequestName>);
+        const given = await this.#handlers.ask(
+          found.name,
+          question as Question<RequestName>,
+          asker,
+        );
         note("");
         if (given instanceof Response) return given;
-        const isMasked = asker.mode === "viewer" && forViewers !== undefined;
+        const isMasked = asker?.mode === "viewer" && forViewers !== undefined;
         return jsonResponse(isMasked ? forViewers(given as never) : given);
       } catch (error) {
         note(messageOf(error));
@@ -303,10 +322,6 @@ export class HttpServer {
         if (address !== undefined && body !== undefined) this.#admitBodyFrom(address());
         return await answer();
       }
-      const token = request.headers.get("authorization");
-      const check = () => {
-        if (!local) asker = this.#handlers.assertMay(may, token, address ?? (() => ""));
-      };
       // Until then a revoked token would still be valid.
       if (!local) await this.#handlers.settled();
       check();
@@ -344,10 +359,11 @@ export class HttpServer {
     throw new MyceliumError("OVERLOADED", message);
   }
 
-  #sql(request: Request, path: string, server: Server, origin: RequestOrigin) {
+  /** `client` is null unless the request is for a WebSocket. */
+  #sql(request: Request, client: SocketClient | null, server: Server, origin: RequestOrigin) {
     try {
       const gateway = this.#handlers.gatewayOf(request.headers.get(SHARD_HEADER), request.url);
-      if (wantsSqlSocket(request, path)) return upgradeToSql(request, server, gateway, origin);
+      if (client !== null) return upgradeToSql(request, server, client, gateway, origin);
       return gateway.handle(request, origin);
     } catch (error) {
       return refusalResponse(error);
@@ -358,20 +374,6 @@ export class HttpServer {
     this.#host.logger.error("http request failed", { reason: messageOf(error) });
     return errorResponse(500, "INTERNAL", "Cannot answer: an internal error; see this node's log");
   }
-}
-
-async function bodyOf(request: Request, row: NonNullable<RequestRow["body"]>): Promise<unknown> {
-  if ("isLong" in row) return request.body ?? new Blob([]).stream();
-  const bytes = await boundedBody(request, API_BODY_SIZE_MAX);
-  if (typeof row !== "function") return bytes;
-  let json: unknown;
-  try {
-    json = JSON.parse(fromUtf8(bytes) || "{}");
-  } catch (error) {
-    const message = "Cannot read the request: it is not JSON";
-    throw new MyceliumError("MALFORMED", message, { cause: error });
-  }
-  return row(json, "the request");
 }
 
 function noSuchRequest(

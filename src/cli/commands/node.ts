@@ -53,7 +53,8 @@ const removeCommand = command({
       if (!(await isConfirmed(terminal, "remove it", question, "--yes"))) return EXIT.failed;
     }
     const answer = await client.ask("DELETE /v1/nodes/{node}", { node: wanted });
-    const { approvals, endedTokens, isRemoved, isVoting, lost, needed, node, token } = answer;
+    const { approvals, endedTokens, invited, isRemoved, isVoting, lost, needed, node, token } =
+      answer;
     if (!isRemoved) {
       const all = [status.node, ...status.peers];
       const others = status.peers.filter(
@@ -94,6 +95,12 @@ const removeCommand = command({
     hints.push(
       `If somebody else has its disk, replace the secrets of the network that are on it: \`mycelium node rekey\`${isValidator ? " and `mycelium ca --replace`" : ""}`,
     );
+    if (invited.length > 0) {
+      const names = invited.map((id) => calledNode(id, [status.node, ...status.peers])).join(", ");
+      hints.push(
+        `These nodes joined with its tokens, and stay: ${names}. Remove those that you do not know.`,
+      );
+    }
     if (isVoting) hints.push("Its vote still counts until more of the others can be reached.");
     return { json: answer, text: `Removed ${node}`, hints };
   },

@@ -261,6 +261,8 @@ export const REQUESTS = {
           /** Null for tokens of clients, whose use is not limited. */
           usesLeft: nullable(integer()),
           node: nodeIdShape,
+          /** The operator's token with which it was made, and with which it ends. */
+          madeWith: added(nullable(id), null),
           createdAtMs: integer(),
           expiresAtMs: nullable(integer()),
           state: oneOf("valid", "expired", "used", "revoked"),
@@ -284,10 +286,11 @@ export const REQUESTS = {
   "POST /v1/sql-tokens": {
     may: "operator",
     help: "Create a token for clients of the database or of this API",
-    /** `ttlMs` null: the token does not expire. */
+    /** `ttlMs` null: the token does not expire. `mayEndSooner`: with the token that asks, instead of being refused. */
     body: object({
       mode: sqlTokenModeShape,
       ttlMs: optional(nullable(integer(TOKEN_TTL_MIN_MS, 100 * YEAR_MS))),
+      mayEndSooner: optional(flag),
     }),
     /** `url` is the one for a libSQL client on this machine. */
     answer: object({
@@ -296,7 +299,7 @@ export const REQUESTS = {
   },
   "DELETE /v1/tokens/{id}": {
     may: "operator",
-    help: "Revoke a token, at once and on every node",
+    help: "Revoke a token and those made with it, at once and on every node",
     answer: object({ revoked: id }),
   },
 
@@ -342,6 +345,7 @@ export const REQUESTS = {
      * rights any more. `isVoting` stays true while Raft groups still count its vote, because too few others can be
      * reached to continue without it. `lost`: the shards of which no other node has the data. `token`: a join token that
      * the removed node has used, and that this node may not revoke. `endedTokens`: the tokens for clients that it had made.
+     * `invited`: the members that have joined with its tokens.
      */
     answer: object({
       node: nodeIdShape,
@@ -352,6 +356,7 @@ export const REQUESTS = {
       lost: added(list(text(64), 256), []),
       token: added(nullable(text(64)), null),
       endedTokens: added(list(id, 500), []),
+      invited: added(list(nodeIdShape, NODES_MAX), []),
     }),
     waitMs: LEAVE_MS,
   },

@@ -42,6 +42,7 @@ import {
   renewIsolation,
   setAuthority,
   withdrawToken,
+  withoutOrphans,
 } from "./token-rules.ts";
 
 const MARK_SIZE_BYTES = 8;
@@ -95,7 +96,7 @@ function judge(state: SystemState, part: SignedPart, timeMs: number): Verdict {
   const isOfMembers = verdict.state.members !== state.members;
   const problem = isOfMembers ? null : sizeProblem(state, verdict.state);
   if (problem !== null) return problem;
-  const next = isOfMembers ? withHolders(verdict.state) : verdict.state;
+  const next = isOfMembers ? withoutOrphans(withHolders(verdict.state)) : verdict.state;
   return accepted(counted(next, author, { seq, mark }));
 }
 

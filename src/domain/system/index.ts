@@ -13,6 +13,7 @@ export {
   DRAIN_MS_MAX,
   decodeCommand,
   isSignedByAuthor,
+  type Maker,
   type Said,
   SERVICE_NAME,
   SERVICE_ROUTE,

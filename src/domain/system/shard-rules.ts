@@ -13,6 +13,7 @@ import {
 } from "../../base/index.ts";
 import type { Said } from "./commands.ts";
 import { type Asked, accepted, refused, type Verdict } from "./refusal.ts";
+import { isOfService } from "./service-rules.ts";
 import {
   type MemberRecord,
   type ShardRecord,
@@ -54,6 +55,9 @@ export function makeShard(state: SystemState, { author, said }: Asked<Said<"make
 }
 
 function shardProblem(state: SystemState, name: string, tables: readonly string[]) {
+  if (isOfService(name) && tables.length > 0) {
+    return refused("BAD_ARGUMENT", `names like ${name} are for services; choose another`);
+  }
   if (state.shards.has(name)) {
     return refused(
       "CONFLICT",

@@ -1,6 +1,7 @@
 /** The API on PORT: what a viewer, an operator and a stranger may do there, and how a token ends. */
 
 import { afterAll, expect, test } from "bun:test";
+import { utf8 } from "../../../src/base/index.ts";
 import { REQUESTS, type RequestRow } from "../../../src/domain/api/index.ts";
 import type { ClusterNode } from "../../cluster/cluster-node.ts";
 import { until } from "../../until.ts";
@@ -102,6 +103,21 @@ test("only operators see the values of services' settings, which can be password
   expect(await seenBy("viewer")).toContain(`"PASSWORD":"(secret)"`);
 });
 
+test("only operators open the database of a service, where its secrets belong", async () => {
+  const body = JSON.stringify({ name: "service_shop", tables: [] });
+  await ask(first, "POST /v1/shards", await create(first, "operator"), { body });
+  const requests = [{ type: "execute", stmt: { sql: "SELECT * FROM sqlite_schema" } }];
+  const init = {
+    headers: { "mycelium-shard": "service_shop" },
+    body: JSON.stringify({ requests }),
+  };
+  const statusFor = async (token: string) =>
+    (await ask(first, "POST /v3/pipeline", token, init)).status;
+  expect(await statusFor(await create(first, "operator"))).toBe(200);
+  expect(await statusFor(await create(first, "viewer"))).toBe(403);
+  expect(await statusFor(await first.command("token", "create", "--sql", "rw"))).toBe(403);
+});
+
 test("one client cannot have all the room for long answers", async () => {
   const [one = "", other = ""] = [await create(first, "operator"), await create(first, "operator")];
   const copy = (token: string) => ask(first, "GET /v1/copies/main", token);
@@ -123,6 +139,44 @@ test("web pages of others cannot use the API: browsers get no permission, and th
   expect(headers.get("set-cookie")).toBeNull();
   const { status } = await ask(first, `GET /v1/status?token=${token}`, null);
   expect(status).toBe(401);
+});
+
+test("no token outlives the operator's token with which it was made", async () => {
+  const own = JSON.parse(await create(first, "operator", "--ttl", "30m", "--json"));
+  const make = (name: string, body: object) =>
+    ask(second, name, own.token, { body: JSON.stringify(body) });
+  for (const ttlMs of [null, 3_600_000]) {
+    const answer = await make("POST /v1/sql-tokens", { mode: "operator", ttlMs });
+    expect(await answer.text()).toContain("it would outlive yours");
+  }
+  expect((await make("POST /v1/tokens", { ttlMs: 3_600_000 })).status).toBe(403);
+  const made = async (name: string, body: object) =>
+    (await (await make(name, body)).json()) as { id: string; token: string; expiresAtMs: number };
+  const viewer = await made("POST /v1/sql-tokens", { mode: "viewer" });
+  const invitation = await made("POST /v1/tokens", {});
+  // Tokens contain whole seconds.
+  const endMs = Math.ceil(own.expiresAtMs / 1_000) * 1_000;
+  expect([viewer.expiresAtMs, invitation.expiresAtMs]).toEqual([endMs, endMs]);
+  expect((await ask(first, "GET /v1/status", viewer.token)).status).toBe(200);
+  await first.command("token", "revoke", own.id);
+  expect((await ask(first, "GET /v1/status", viewer.token)).status).toBe(401);
+  expect(await first.command("token", "list")).not.toContain(invitation.id);
+});
+
+test("a request that was begun before the revocation of its token cannot be finished after it", async () => {
+  const { id, token } = JSON.parse(await create(first, "operator", "--json"));
+  const held = ["POST /v1/sql-tokens", "POST /v1/uploads"].map((name) => {
+    const { readable: body, writable } = new TransformStream<Uint8Array>();
+    const writer = writable.getWriter();
+    return { writer, begun: writer.write(utf8("{")), answer: ask(first, name, token, { body }) };
+  });
+  await Promise.all(held.map(({ begun }) => begun));
+  await first.command("token", "revoke", id);
+  for (const { answer, writer } of held) {
+    await writer.write(utf8(`"mode":"operator"}`));
+    await writer.close();
+    expect((await answer).status).toBe(401);
+  }
 });
 
 test("a token that was revoked, has expired, or is of a removed node ends on every node, with the answers it has open", async () => {

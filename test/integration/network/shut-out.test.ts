@@ -54,8 +54,12 @@ test("a removed node's key, tokens and invitations are worthless within 5 s", as
   const invitation = await ben.command("token", "create");
   const ask = lab.sql(token);
   expect(await ask(cleo, "CREATE TABLE notes (text TEXT)")).toMatchObject({ kind: "ok" });
-  await founder.command("node", "remove", ben.id);
+  const planted = await lab.machine("planted");
+  const own = await ben.command("token", "create");
+  await planted.command("join", own, "--node-name", "planted", ...planted.portFlags);
+  const removal = await founder.run(["node", "remove", ben.id]);
   const removedAtMs = Date.now();
+  expect(removal.error).toContain("These nodes joined with its tokens, and stay: planted");
   for (const node of [founder, cleo, dora, miner]) {
     const headers = { "Mycelium-Consistency": "local" };
     await until(`the end of its token on ${node.state}`, async () => {
@@ -64,6 +68,7 @@ test("a removed node's key, tokens and invitations are worthless within 5 s", as
     });
   }
   expect(Date.now() - removedAtMs).toBeLessThan(5_000);
+  await founder.command("node", "remove", "planted");
   await ben.kill();
   const others = [founder, cleo, dora, miner];
   await refusedBy(await started(Thief.of(ben)), others);
@@ -88,6 +93,24 @@ test("a removed node cannot join again with a token for several machines", async
   await guest.kill();
   const refused = await again.run(["join", token, ...again.portFlags]);
   expect(refused.error).toContain("the network does not know this token");
+});
+
+test("a miner gets nothing of the database of a service, where its secrets belong", async () => {
+  const path = `${lab.directory}/vault.js`;
+  await Bun.write(path, `export default { run: (env) => env.sql.execute("CREATE TABLE t (x)") };`);
+  await founder.command("service", "deploy", path);
+  const read = ["sql", "--shard", "service_vault", "SELECT * FROM t"];
+  await until("its table", async () => (await founder.run(read)).status === 0);
+  const refusal = "through a miner; do this on a validator";
+  expect((await miner.run(read)).error).toContain(refusal);
+  const copy = await miner.run(["backup", `${path}.sqlite`, "--shard", "service_vault"]);
+  expect(copy.error).toContain(refusal);
+  expect(await miner.run(["backup", `${lab.directory}/`])).toMatchObject({
+    status: 0,
+    error: expect.stringContaining("Without service_vault"),
+  });
+  await founder.command("service", "remove", "vault");
+  await founder.command("shard", "drop", "service_vault", "--yes");
 });
 
 test("a miner cannot make a validator", async () => {
