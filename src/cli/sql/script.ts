@@ -4,9 +4,8 @@ import { classifyStatement, isReadOnlyKind, StatementSplitter } from "../../doma
 import type { Verdict } from "./dot-commands.ts";
 import { DumpTables } from "./dump-tables.ts";
 import { ScriptSender, StatementFailure } from "./script-sender.ts";
-import { SqlRefusal } from "./session.ts";
+import { type QueryResult, SqlRefusal } from "./session.ts";
 import type { Shell } from "./shell.ts";
-import { literal } from "./value-text.ts";
 
 export interface ScriptSource {
   readonly chunks: AsyncIterable<Uint8Array | string>;
@@ -37,7 +36,7 @@ export class Script {
     this.#name = name;
     this.#signal = signal;
     this.#sender = new ScriptSender(shell.session, (result) => shell.show(result), signal);
-    this.#tables = new DumpTables((table) => this.#columnsOf(table));
+    this.#tables = new DumpTables((sql) => this.#ask(sql));
   }
 
   async run(lines: AsyncIterable<string>): Promise<Verdict> {
@@ -107,11 +106,9 @@ export class Script {
     }
   }
 
-  async #columnsOf(table: string): Promise<readonly string[]> {
+  async #ask(sql: string): Promise<QueryResult> {
     await this.#sender.flush();
-    const query = `SELECT name FROM pragma_table_info(${literal(table)})`;
-    const { rows } = await this.#shell.session.execute(query, this.#signal);
-    return rows.map(([name]) => String(name));
+    return await this.#shell.session.execute(sql, this.#signal);
   }
 }
 

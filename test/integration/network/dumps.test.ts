@@ -78,6 +78,34 @@ const DATABASES: Readonly<Record<string, readonly [schema: string, ...queries: s
     "SELECT count(*), sum(id), sum(x1), sum(y1), max(label) FROM box WHERE x0 > 100",
     "SELECT * FROM grid",
   ],
+  "virtual tables behind their content": [
+    `CREATE VIRTUAL TABLE docs USING fts5(body);
+     WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2500)
+       INSERT INTO docs(rowid, body) SELECT i - 9, 'moss ' || i FROM n;
+     CREATE VIRTUAL TABLE box USING rtree(id, x0, x1);
+     INSERT INTO box SELECT rowid, rowid, rowid + 1 FROM docs;
+     CREATE VIRTUAL TABLE words USING fts4(body, languageid=language);
+     INSERT INTO words(body, language) VALUES ('mos', 2);
+     CREATE VIEW bodies AS SELECT rowid AS id, body FROM docs;
+     CREATE VIRTUAL TABLE again USING fts5(body, content=bodies, content_rowid=id);
+     INSERT INTO again(again) VALUES ('rebuild');
+     VACUUM;`,
+    "SELECT count(*), min(rowid) FROM docs('moss')",
+    "SELECT count(*) FROM again('moss')",
+    "SELECT count(*), sum(x1) FROM box",
+    "SELECT body FROM words WHERE words MATCH 'mos' AND language = 2",
+  ],
+  "tables whose names begin like virtual ones": [
+    `CREATE VIRTUAL TABLE geo USING rtree(id, x0, x1);
+     CREATE TABLE geo_names (id, name);
+     INSERT INTO geo_names VALUES (1, 'Oslo');
+     CREATE VIRTUAL TABLE search USING fts5(body);
+     CREATE TABLE search_stat (word);
+     INSERT INTO search_stat VALUES ('moss');
+     CREATE VIRTUAL TABLE search_titles USING fts5(title, kind);
+     INSERT INTO search_titles VALUES ('fern', 1);`,
+    "SELECT * FROM geo_names, search_stat, search_titles('fern')",
+  ],
 };
 
 describe.skipIf(SQLITE === null)("with sqlite3", () => {
@@ -107,12 +135,21 @@ describe.skipIf(SQLITE === null)("with sqlite3", () => {
           )
           .sort();
       expect(lines(`${file}-back.db`)).toEqual(lines(`${file}.db`));
-      const tables = `SELECT 'DROP ' || type || ' "' || replace(name, '"', '""') || '";' FROM sqlite_schema s
+      const tables = `SELECT 'DROP ' || type || ' "' || replace(name, '"', '""') || '";' FROM sqlite_schema
         WHERE type IN ('view', 'table') AND name NOT LIKE 'sqlite%'
-          AND NOT EXISTS (SELECT 1 FROM sqlite_schema WHERE sql LIKE 'CREATE VIRTUAL%' AND s.name LIKE name || '\\_%' ESCAPE '\\')`;
+          AND name NOT IN (SELECT name FROM pragma_table_list WHERE type = 'shadow')`;
       expect((await sql(sqlite(`${file}.db`, `${tables};`))).error).toBe("");
     }, 60_000);
   }
+
+  test("a dump is refused if an index would be lost, or a table that is here already", async () => {
+    const indexOnly = `CREATE VIRTUAL TABLE bare USING fts5(a, content='', columnsize=0);
+      INSERT INTO bare(rowid, a) VALUES (1, 'moss');\n.dump`;
+    expect((await sql(sqlite("bare.db", indexOnly))).error).toContain("holds its index and not");
+    await sql("CREATE TABLE bare_data (a, b);");
+    expect((await sql(sqlite("bare.db", ".dump"))).error).toContain("needs the name bare_data");
+    expect((await sql("DROP TABLE bare_data;")).error).toBe("");
+  });
 });
 if (SQLITE === null) console.warn("not compared: there is no sqlite3 on this machine");
 
