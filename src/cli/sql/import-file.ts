@@ -4,7 +4,7 @@ import { type Display, FIRST_DISPLAY } from "./format-result.ts";
 import { ScriptSender } from "./script-sender.ts";
 import type { SqlSession } from "./session.ts";
 import type { Shell } from "./shell.ts";
-import { CommandRefusal, linesOf, needed, openText } from "./shell-input.ts";
+import { CommandRefusal, linesOf, needed, openText, withoutReturn } from "./shell-input.ts";
 import { literal } from "./value-text.ts";
 
 const USAGE = ".import ?--csv? ?--skip N? FILE TABLE";
@@ -107,7 +107,7 @@ export async function* csvRows(
     open.push(line);
     // PERF: the row is parsed again only when a line may have closed the quote.
     if (open.length > 1 && !line.includes('"')) continue;
-    const fields = fieldsOf(open.join("\n"), separator);
+    const fields = fieldsOf(withoutReturn(open.join("\n")), separator);
     if (fields === null) continue;
     yield { fields, line: number - open.length + 1 };
     open = [];

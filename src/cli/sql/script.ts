@@ -6,6 +6,7 @@ import { DumpTables } from "./dump-tables.ts";
 import { ScriptSender, StatementFailure } from "./script-sender.ts";
 import { type QueryResult, SqlRefusal } from "./session.ts";
 import type { Shell } from "./shell.ts";
+import { withoutReturn } from "./shell-input.ts";
 
 export interface ScriptSource {
   readonly chunks: AsyncIterable<Uint8Array | string>;
@@ -46,7 +47,7 @@ export class Script {
     for await (const line of lines) {
       number++;
       if (this.#splitter.isEmpty) begun = number;
-      const verdict = await this.#line(line, begun);
+      const verdict = await this.#line(withoutReturn(line), begun);
       if (verdict !== "go on" || output.isClosed) return verdict;
     }
     const rest = this.#splitter.finish();

@@ -9,7 +9,7 @@ import { nearestName } from "../../domain/config/index.ts";
 const LINE_LENGTH_MAX = 16 * 1_048_576;
 
 /**
- * Rejects with TOO_LARGE on a line too long for the gateway, and with MALFORMED on bytes that are not UTF-8; or with
+ * Lines keep their carriage returns. Rejects with TOO_LARGE on a line too long for the gateway, and with MALFORMED on bytes that are not UTF-8; or with
  * CommandRefusal if a command names the `file`. `onChunk` gets the size of each chunk in bytes.
  */
 export async function* linesOf(
@@ -33,10 +33,14 @@ export async function* linesOf(
     const lines = rest.split("\n");
     rest = lines.pop() ?? "";
     count += lines.length;
-    for (const line of lines) yield line.endsWith("\r") ? line.slice(0, -1) : line;
+    for (const line of lines) yield line;
     if (rest.length > LINE_LENGTH_MAX) throw unreadable(file, "TOO_LARGE", count);
   }
   if (rest !== "") yield rest;
+}
+
+export function withoutReturn(line: string): string {
+  return line.endsWith("\r") ? line.slice(0, -1) : line;
 }
 
 /** Throws the file system's error when it cannot be read. */

@@ -149,6 +149,13 @@ describe("one statement and scripts", () => {
     expect((await run({ script: `.read ${itself}` })).error).toContain("16 deep");
   });
 
+  test(".import keeps the carriage returns within a field", async () => {
+    const file = join(directory, "letters.csv");
+    writeFileSync(file, '1,"a\r\nb"\r\n2,c\r\n');
+    const { out } = await run({ script: `.import ${file} notes\r\nSELECT hex(t) FROM notes;\r\n` });
+    expect(out).toMatch(/610D0A62\s+63\s*$/);
+  });
+
   test(".import passes over blank lines, and says which line is not UTF-8", async () => {
     const file = join(directory, "people.csv");
     writeFileSync(file, "id,t\n1,a\n\n2,b\n\n");
