@@ -16,7 +16,16 @@ export interface DumpOptions {
 
 type Write = (text: string) => Promise<void>;
 
+interface Key {
+  readonly name: string;
+  /** Empty, or the clause with a space before it. */
+  readonly collate: string;
+}
+
 const OWN = String.raw`name NOT LIKE '\_mycelium\_%' ESCAPE '\' AND tbl_name NOT LIKE '\_mycelium\_%' ESCAPE '\'`;
+/** The tables that store the content of virtual ones, whose name follows. */
+const SHADOW_TABLES = `SELECT s.name FROM pragma_table_list v, pragma_table_list s
+  WHERE v.type = 'virtual' AND s.type = 'shadow' AND rtrim(s.name, 'abcdefghijklmnopqrstuvwxyz') = v.name || '_' AND v.name`;
 /** Characters of a page; a single row may be longer. */
 const PAGE_LENGTH = 1_048_576;
 const FIRST_PAGE_COUNT = 100;
@@ -71,7 +80,9 @@ class ShardDump {
 
   async #schema(condition: string, named: string): Promise<readonly (readonly SqlValue[])[]> {
     const { pattern } = this.#options;
-    const wanted = pattern === null ? "" : `AND ${named} LIKE ${literal(pattern)} ESCAPE '\\'`;
+    const like = `LIKE ${literal(pattern)} ESCAPE '\\'`;
+    const wanted =
+      pattern === null ? "" : `AND (${named} ${like} OR name IN (${SHADOW_TABLES} ${like}))`;
     return await this.#rows(
       `SELECT name, sql FROM sqlite_schema WHERE ${condition} AND sql IS NOT NULL AND ${OWN} ${wanted} ORDER BY rowid`,
     );
@@ -105,55 +116,84 @@ class ShardDump {
   }
 
   async #data(table: string, write: Write): Promise<void> {
-    const columns = await this.#rows(`SELECT name, pk FROM pragma_table_info(${literal(table)})`);
+    const columns = await this.#rows(`SELECT name FROM pragma_table_info(${literal(table)})`);
     const names = columns.map(([name]) => String(name));
-    const keys = await this.#keysOf(table, columns);
-    const fields = [...keys, ...names.map(quoted)].join(",");
-    const source = `SELECT ${fields} FROM ${quoted(table)}`;
-    const order = `ORDER BY ${keys.map((_, i) => i + 1)}`;
+    const keys = await this.#keysOf(table, names);
+    const keyNames = keys.map(({ name }) => name);
+    const fields = [...keyNames, ...names.map(quoted)];
+    const order = keys.map(({ name, collate }) => name + collate);
     const target = `INSERT INTO ${nameText(table)} VALUES(`;
     let after = "";
     let count = FIRST_PAGE_COUNT;
     for (;;) {
-      const page = await this.#page(`${source} ${after} ${order}`, count);
-      const lines = page.rows.map((row) => `${target}${row.slice(keys.length).map(literal)});\n`);
+      const page = await this.#page(
+        fields,
+        `FROM ${quoted(table)} ${after} ORDER BY ${order}`,
+        count,
+      );
+      const lines = page.rows.map((row) => `${target}${row.slice(keys.length)});\n`);
       const text = lines.join("");
       if (text !== "") await write(text);
       const last = page.rows.at(-1);
       if (last === undefined || page.rows.length < page.count) return;
-      after = `WHERE (${keys}) > (${last.slice(0, keys.length).map(literal)})`;
+      // PERF: with the collation behind a column SQLite would not use the index.
+      after = `WHERE (${keyNames}) > (${keys.map(({ collate }, i) => last[i] + collate)})`;
       const fitting = Math.floor((PAGE_LENGTH * page.rows.length) / Math.max(1, text.length));
       count = Math.min(PAGE_COUNT_MAX, Math.max(1, fitting));
     }
   }
 
-  /** The columns that order a table's rows: the rowid, under a name that no column has, or the primary key. */
-  async #keysOf(table: string, columns: readonly (readonly SqlValue[])[]): Promise<string[]> {
-    const [kind] = await this.#rows(
-      `SELECT wr FROM pragma_table_list WHERE schema = 'main' AND name = ${literal(table)}`,
+  /** What orders a table's rows: the rowid, under a name that no column has, or the primary key as it compares. */
+  async #keysOf(table: string, columns: readonly string[]): Promise<Key[]> {
+    // Only a table without a rowid is an index itself.
+    const keys = await this.#rows(
+      `SELECT name, coll FROM pragma_index_xinfo(${literal(table)}) WHERE key ORDER BY seqno`,
     );
-    const taken = new Set(columns.map(([name]) => String(name).toLowerCase()));
+    if (keys.length > 0) {
+      return keys.map(([name, order]) => ({
+        name: quoted(String(name)),
+        collate: ` COLLATE ${order}`,
+      }));
+    }
+    const taken = new Set(columns.map((name) => name.toLowerCase()));
     const rowid = ["rowid", "_rowid_", "oid"].find((name) => !taken.has(name));
-    if (kind?.[0] !== 1n && rowid !== undefined) return [rowid];
-    const keys = columns.filter(([, place]) => place !== 0n);
-    keys.sort(([, a], [, b]) => Number(a) - Number(b));
-    return keys.map(([name]) => quoted(String(name)));
+    if (rowid !== undefined) return [{ name: rowid, collate: "" }];
+    throw new CommandRefusal(
+      `cannot dump ${table}: its columns rowid, _rowid_ and oid hide the order of its rows; use \`mycelium backup FILE\``,
+    );
   }
 
-  /** Up to `count` rows; fewer when they do not fit in one answer. */
-  async #page(query: string, count: number) {
+  /** Up to `count` rows of literals; fewer when they do not fit in one answer. */
+  async #page(fields: readonly string[], source: string, count: number) {
     for (let asked = count; ; asked = Math.ceil(asked / 4)) {
       try {
-        return { rows: await this.#rows(`${query} LIMIT ${asked}`), count: asked };
+        return { rows: await this.#literals(fields, `${source} LIMIT ${asked}`), count: asked };
       } catch (error) {
         if (!isTooLarge(error) || asked === 1) throw error;
       }
     }
   }
 
+  /** Bytes of a text that are not UTF-8 arrive as U+FFFD. So the texts of a page with that letter are read again as bytes. */
+  async #literals(fields: readonly string[], source: string): Promise<string[][]> {
+    const rows = await this.#rows(`SELECT ${fields} ${source}`);
+    if (!rows.some((row) => row.some(isReplaced))) return rows.map((row) => row.map(literal));
+    const asBytes = fields.map((one) => `iif(typeof(${one}) = 'text', CAST(${one} AS BLOB), NULL)`);
+    const bytes = await this.#rows(`SELECT ${asBytes} ${source}`);
+    return rows.map((row, r) =>
+      row.map((value, c) =>
+        isReplaced(value) ? `CAST(${literal(bytes[r]?.[c] ?? null)} AS TEXT)` : literal(value),
+      ),
+    );
+  }
+
   async #rows(sql: string): Promise<readonly (readonly SqlValue[])[]> {
     return (await this.#session.execute(sql, this.#options.signal)).rows;
   }
+}
+
+function isReplaced(value: SqlValue): boolean {
+  return typeof value === "string" && value.includes("\uFFFD");
 }
 
 /** Appends a semicolon, on a new line if a comment at the end would hide it. */

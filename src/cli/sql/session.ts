@@ -7,6 +7,7 @@ import { fromUtf8, MyceliumError, readAtMost } from "../../base/index.ts";
 import type { LocalClient } from "../../client/index.ts";
 import { decodeValue, encodeValue } from "../../domain/hrana/index.ts";
 import { classifyStatement, parameterNames, type SqlValue } from "../../domain/sql/index.ts";
+import { linesOf } from "./shell-input.ts";
 
 /** Sends an HTTP request to a server of Hrana; `path` begins with "/". */
 export type HranaFetch = (path: string, init: RequestInit) => Promise<Response>;
@@ -76,6 +77,13 @@ interface ReplyRows {
   readonly cols: readonly { readonly name: string | null }[];
   readonly rows: readonly (readonly unknown[])[];
   readonly affected_row_count: number;
+}
+
+interface CursorEntry {
+  readonly type?: string;
+  readonly cols?: ReplyRows["cols"];
+  readonly row?: readonly unknown[];
+  readonly error?: ReplyError;
 }
 
 /** In bytes; more than the gateway sends in one response. */
@@ -149,6 +157,17 @@ export class SqlSession {
       if (error !== null) return refusalOf(error);
       return rows === null ? null : resultOf(rows);
     });
+  }
+
+  /** Runs a read once, outside of this session's stream, and yields its rows in pieces. Rejects as `execute` does. */
+  async *cursor(sql: string, signal?: AbortSignal): AsyncGenerator<QueryResult> {
+    const step = encodeStep(this.parameters.size === 0 ? { sql } : this.#withValues({ sql }), 0);
+    const body = `{"baton":null,"batch":{"steps":[${step}]}}`;
+    const response = await this.#send("/v3/cursor", body, signal);
+    if (!response.ok || response.body === null) {
+      throw refusalOf((await replyOf(response)) as ReplyError);
+    }
+    yield* resultsOf(linesOf(response.body));
   }
 
   #withValues(step: BatchStep): BatchStep {
@@ -225,18 +244,21 @@ export class SqlSession {
   }
 
   async #postOnce(requests: string, signal?: AbortSignal): Promise<Reply> {
-    const response = await this.#fetch("/v3/pipeline", {
-      method: "POST",
-      headers: { "content-type": "application/json", "mycelium-consistency": this.#consistency },
-      body: `{"baton":${JSON.stringify(this.#baton)},"requests":[${requests}]}`,
-      ...(signal === undefined ? {} : { signal }),
-    });
-    const reply = parse(
-      fromUtf8(await readAtMost(response, REPLY_SIZE_MAX, "the answer to a statement")),
-    );
+    const body = `{"baton":${JSON.stringify(this.#baton)},"requests":[${requests}]}`;
+    const response = await this.#send("/v3/pipeline", body, signal);
+    const reply = await replyOf(response);
     if (!response.ok) throw refusalOf(reply as ReplyError);
     if (!Array.isArray((reply as Partial<Reply>).results)) throw foreign("no results");
     return reply as Reply;
+  }
+
+  #send(path: string, body: string, signal?: AbortSignal): Promise<Response> {
+    return this.#fetch(path, {
+      method: "POST",
+      headers: { "content-type": "application/json", "mycelium-consistency": this.#consistency },
+      body,
+      ...(signal === undefined ? {} : { signal }),
+    });
   }
 
   #forget(): void {
@@ -269,6 +291,10 @@ function refusalOf(error: ReplyError): SqlRefusal {
   return new SqlRefusal(error.extended_code ?? error.code ?? "ERROR", error.message);
 }
 
+async function replyOf(response: Response): Promise<unknown> {
+  return parse(fromUtf8(await readAtMost(response, REPLY_SIZE_MAX, "the answer to a statement")));
+}
+
 function parse(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -283,12 +309,7 @@ function foreign(found: string): MyceliumError {
 
 // Reading a large result in pieces, because each answer has a size limit.
 
-const FIRST_PAGE_COUNT = 50_000;
-
-/**
- * Yields one piece if the result fits in one answer, else pages of one snapshot. PERF: each page runs the query from
- * the start, so pages double in size while they fit.
- */
+/** Yields one piece if the result fits in one answer. Cursors only have more to give outside a transaction. */
 export async function* piecesOf(
   session: SqlSession,
   sql: string,
@@ -298,40 +319,33 @@ export async function* piecesOf(
     yield await session.execute(sql, signal);
     return;
   } catch (error) {
-    if (!isTooLarge(error) || classifyStatement(sql).kind !== "read") throw error;
+    const isRead = classifyStatement(sql).kind === "read";
+    if (!isTooLarge(error) || !isRead || session.inTransaction) throw error;
   }
-  const isOwn = !session.inTransaction;
-  if (isOwn) await session.execute("BEGIN TRANSACTION READONLY", signal);
-  try {
-    yield* pagesOf(session, sql, signal);
-  } finally {
-    if (isOwn && session.inTransaction) await session.execute("ROLLBACK");
-  }
+  yield* session.cursor(sql, signal);
 }
 
-async function* pagesOf(
-  session: SqlSession,
-  sql: string,
-  signal?: AbortSignal,
-): AsyncGenerator<QueryResult> {
-  let count = FIRST_PAGE_COUNT;
-  let mayGrow = true;
-  for (let from = 0; ; ) {
-    try {
-      const page = await session.execute(
-        `SELECT * FROM (${sql}\n) LIMIT ${count} OFFSET ${from}`,
-        signal,
-      );
-      yield page;
-      if (page.rows.length < count) return;
-      from += count;
-      if (mayGrow) count *= 2;
-    } catch (error) {
-      if (!isTooLarge(error) || count === 1) throw error;
-      count = Math.ceil(count / 4);
-      mayGrow = false;
-    }
+/** Characters of the rows in one piece. */
+const PIECE_LENGTH = 1_048_576;
+
+/** Throws MALFORMED if the entries end before the statement does. Source: Hrana 3, "Cursor entries". */
+async function* resultsOf(lines: AsyncIterable<string>): AsyncGenerator<QueryResult> {
+  let cols: ReplyRows["cols"] = [];
+  let rows: (readonly unknown[])[] = [];
+  let length = 0;
+  for await (const line of lines) {
+    const entry = parse(line) as CursorEntry;
+    if (entry.error !== undefined) throw refusalOf(entry.error);
+    cols = entry.cols ?? cols;
+    if (entry.row !== undefined) rows.push(entry.row);
+    length += line.length;
+    if (entry.type !== "step_end" && length < PIECE_LENGTH) continue;
+    yield resultOf({ cols, rows, affected_row_count: 0 });
+    if (entry.type === "step_end") return;
+    rows = [];
+    length = 0;
   }
+  throw foreign("no end of the rows");
 }
 
 /** Whether fewer rows may succeed: the result exceeded the size of an answer or the memory of a request. */

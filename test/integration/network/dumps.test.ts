@@ -86,7 +86,7 @@ const DATABASES: Readonly<Record<string, readonly [schema: string, ...queries: s
      INSERT INTO box SELECT rowid, rowid, rowid + 1 FROM docs;
      CREATE VIRTUAL TABLE words USING fts4(body, languageid=language);
      INSERT INTO words(body, language) VALUES ('mos', 2);
-     CREATE VIEW bodies AS SELECT rowid AS id, body FROM docs;
+     CREATE VIEW bodies AS SELECT 1 AS id, 'moss' AS body;
      CREATE VIRTUAL TABLE again USING fts5(body, content=bodies, content_rowid=id);
      INSERT INTO again(again) VALUES ('rebuild');
      VACUUM;`,
@@ -141,6 +141,19 @@ describe.skipIf(SQLITE === null)("with sqlite3", () => {
       expect((await sql(sqlite(`${file}.db`, `${tables};`))).error).toBe("");
     }, 60_000);
   }
+
+  test("a dump has every byte and every row, also of a single virtual table", async () => {
+    await sql(`CREATE TABLE one (a COLLATE NOCASE, PRIMARY KEY (a COLLATE BINARY)) WITHOUT ROWID;
+      INSERT INTO one VALUES (CAST(x'214de46e' AS TEXT));
+      WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 99)
+        INSERT INTO one SELECT letter || i FROM n, (SELECT 'a' AS letter UNION SELECT 'A');
+      CREATE VIRTUAL TABLE two USING fts5(a);
+      INSERT INTO two VALUES ('moss');`);
+    sqlite("whole.db", (await sql(".dump one\n.dump two")).out);
+    const queries = "SELECT count(*), hex(min(a)) FROM one; SELECT * FROM two('moss');";
+    expect(sqlite("whole.db", queries)).toBe("199|214DE46E\nmoss\n");
+    await sql("DROP TABLE one; DROP TABLE two;");
+  });
 
   test("a dump is refused if an index would be lost, or a table that is here already", async () => {
     const indexOnly = `CREATE VIRTUAL TABLE bare USING fts5(a, content='', columnsize=0);
@@ -259,8 +272,9 @@ test("a result may be larger than a single answer", async () => {
     `80000,${"80000".padStart(200, "0")}`,
   ]);
   expect(new Set(csv).size).toBe(80_001);
-  const rows = JSON.parse((await sql("", query, "--json")).out) as { i: number }[];
-  expect([rows.length, rows.at(-1)?.i]).toEqual([80_000, 80_000]);
+  const shuffled = await sql("", `${query} ORDER BY random()`, "--json");
+  const rows = JSON.parse(shuffled.out) as { i: number }[];
+  expect([rows.length, new Set(rows.map(({ i }) => i)).size]).toEqual([80_000, 80_000]);
 }, 120_000);
 
 test(".import reads a whole table from a file, or nothing", async () => {
