@@ -47,6 +47,12 @@ test("what a program writes itself it may count without knowing what was before"
   );
 });
 
+test("after a row with the rowid 0, that of an earlier row is not given out", () => {
+  const memory = new ConnectionMemory({ foreignKeys: true, lastInsertRowid: 7n, changes: 2 });
+  memory.learn([kindOf("INSERT INTO t(rowid) VALUES (0)")], [done(1, null)], false);
+  expect(memory.state?.lastInsertRowid).toBe(0n);
+});
+
 test("the total is known within a request and a transaction alone", () => {
   const memory = new ConnectionMemory({ foreignKeys: true, lastInsertRowid: 7n, changes: 2 });
   expect(() => prepared(memory, false, "SELECT total_changes()")).toThrow("total_changes()");

@@ -66,7 +66,8 @@ export class ConnectionMemory {
       if (kind.writes) {
         this.#hasCounts = true;
         changes = outcome.ok ? outcome.result.affectedRowCount : 0;
-        if (outcome.ok) lastInsertRowid = outcome.result.lastInsertRowid ?? lastInsertRowid;
+        // A write is given the earlier rowid, so none in its result means that it has inserted the rowid 0.
+        if (outcome.ok) lastInsertRowid = outcome.result.lastInsertRowid ?? 0n;
       }
       if (!outcome.ok) continue;
       // This setting ends with the transaction; outside of one it ends with the statement.
