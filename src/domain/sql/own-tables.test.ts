@@ -11,6 +11,8 @@ test("tables named in a query are replaced, whatever their form", () => {
       "SELECT sqlite_master.name FROM sqlite_master",
       "SELECT mycelium_master.name FROM mycelium_master",
     ],
+    ["SELECT * FROM 'sqlite_master'", "SELECT * FROM mycelium_master"],
+    ["SELECT * FROM pragma_table_list()", "SELECT * FROM mycelium_table_list()"],
     ["SELECT * FROM a, pragma_table_list", "SELECT * FROM a, mycelium_table_list"],
     [
       "WITH x AS (SELECT * FROM [sqlite_schema]) TABLE",
@@ -26,6 +28,7 @@ test("tables named in a query are replaced, whatever their form", () => {
 test("texts, definitions and other schemas stay as they are", () => {
   for (const sql of [
     "SELECT 'sqlite_master'",
+    "SELECT a IS DISTINCT FROM 'sqlite_master'",
     'SELECT 1 WHERE name = "sqlite_master"',
     "SELECT * FROM temp.sqlite_master",
     "SELECT * FROM pragma_table_list('t')",

@@ -43,14 +43,22 @@ export function withSqliteLists(text: string): string {
   );
 }
 
-/** Whether the token names a table. A quoted name can also be a text, and one before a parenthesis is a function. */
+/** Whether the token names a table. A quoted name can also be a text, and one with arguments is a function. */
 function namesTable(sql: string, all: readonly Token[], i: number): boolean {
   const token = all[i];
   const before = wordAt(sql, all[i - 1]);
   const behind = wordAt(sql, all[i + 1]);
-  if (token === undefined || token.kind === "string" || behind === "(") return false;
+  const hasArguments = behind === "(" && wordAt(sql, all[i + 2]) !== ")";
+  if (token === undefined || hasArguments) return false;
+  if (token.kind === "string")
+    return before === "join" || (before === "from" && !isComparison(sql, all, i));
   if (before === "." && !isInMain(sql, all, i)) return false;
   return token.kind === "word" || behind === "." || [".", ",", "from", "join"].includes(before);
+}
+
+/** IS DISTINCT FROM 'text' */
+function isComparison(sql: string, all: readonly Token[], i: number): boolean {
+  return wordAt(sql, all[i - 2]) === "distinct";
 }
 
 function isInMain(sql: string, all: readonly Token[], i: number): boolean {
