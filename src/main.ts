@@ -8,7 +8,7 @@ if (words[0] === "answer-reads") {
   answerReads(words);
 } else if (words[0] === "run-service") {
   const { runService } = await import("./adapters/services/index.ts");
-  await runService(async () => (await import("./management/index.ts")).manage);
+  await runService(async () => (await import("./management/index.ts")).manage, process.env);
 } else {
   const { runCli, systemTerminal } = await import("./cli/index.ts");
   process.exit(await runCli(words, systemTerminal(process.env)));

@@ -81,6 +81,7 @@ export async function encodeRequest(
 export function decodeRequest(
   said: Uint8Array,
   ask: AskHttp,
+  signal: AbortSignal | null = null,
 ): { readonly request: Request; readonly socket: ReadableStream<Uint8Array> | null } {
   const { content, head } = splitHead(said);
   const { headers, method, rest, url } = head as {
@@ -88,17 +89,22 @@ export function decodeRequest(
   } & { readonly headers: [string, string][] };
   const body = rest ? partsOf(content, utf8(rest), ask) : new Uint8Array(content);
   if (method !== "GET" && method !== "HEAD") {
-    return { request: new Request(url, { method, headers, body }), socket: null };
+    return { request: new Request(url, { method, headers, body, signal }), socket: null };
   }
   const socket = body instanceof ReadableStream ? body : null;
   if (socket !== null) headers.push(["connection", "Upgrade"], ["upgrade", "websocket"]);
-  return { request: new Request(url, { method, headers }), socket };
+  return { request: new Request(url, { method, headers, signal }), socket };
 }
 
-export async function encodeAnswer(answer: Response, bodies: OpenBodies): Promise<Uint8Array> {
+/** `givenUp` is called if its body is not read to the end. */
+export async function encodeAnswer(
+  answer: Response,
+  bodies: OpenBodies,
+  givenUp = () => {},
+): Promise<Uint8Array> {
   // Before its body is touched: Bun then forgets the type of a Blob.
   const headers = travelling(answer.headers);
-  const { first, rest } = await bodies.begin(answer.body);
+  const { first, rest } = await bodies.begin(answer.body, (isWhole) => isWhole || givenUp());
   return withHead({ status: answer.status, headers, rest }, first);
 }
 
@@ -173,12 +179,12 @@ export class OpenBodies {
    */
   async begin(
     body: ReadableStream | null,
-    ended = () => {},
+    ended: (isWhole: boolean) => void = () => {},
   ): Promise<{ readonly first: Uint8Array; readonly rest: string }> {
     if (body === null) return { first: EMPTY_BYTES, rest: "" };
     const id = this.#newId();
-    const open = new OpenBody(body.getReader() as Reader, this.#clock, () => {
-      if (this.#open.delete(id)) ended();
+    const open: OpenBody = new OpenBody(body.getReader() as Reader, this.#clock, () => {
+      if (this.#open.delete(id)) ended(open.isOver);
     });
     this.#open.set(id, open);
     const first = await open.next(FIRST_MS, this.#partSizeBytes);

@@ -23,6 +23,8 @@ export async function bundleModule(source: string): Promise<Bundle> {
     ...{ entrypoints: [entry], target: "bun", format: "esm", throw: false, sourcemap: "external" },
     // Packages that are native for Node have a part of their own for places without files, as libSQL's client.
     conditions: ["edge-light"],
+    // Else packages show their errors to visitors, and leave out what protects a site.
+    define: { "process.env.NODE_ENV": '"production"' },
   });
   const [file, ...others] = outputs.filter(({ kind }) => kind !== "sourcemap");
   if (!success || file === undefined) {

@@ -65,6 +65,8 @@ export function environmentOf(
   const instances = async () =>
     (await (await fetchNode(new Request(`${NODE}/instances`))).json()) as readonly string[];
   return {
+    // Workers find their variables in `env` itself.
+    ...settings,
     ...{ sql, settings, upgradeWebSocket },
     ask: (name, question) => askNode(fetchNode, name, question),
     changes: (tables, since) => changesOf(fetchNode, [tables].flat(), since),

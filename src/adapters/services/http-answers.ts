@@ -48,8 +48,10 @@ export class HttpAnswers {
   async serve(what: string, said: Uint8Array): Promise<Uint8Array> {
     if (what === "rest" || what === "drop") return this.#bodies.read(what, said);
     if (what !== "fetch") return EMPTY_BYTES;
-    const { request, socket } = decodeRequest(said, this.#ask);
-    return encodeAnswer(await this.#fetch(request, socket), this.#bodies);
+    // Programs end their streams of events when the request's signal says that the client has left.
+    const leaving = new AbortController();
+    const { request, socket } = decodeRequest(said, this.#ask, leaving.signal);
+    return encodeAnswer(await this.#fetch(request, socket), this.#bodies, () => leaving.abort());
   }
 
   /** Has the other end answer. */

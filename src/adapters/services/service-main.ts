@@ -8,6 +8,7 @@ import { type Environment, environmentOf, type Start } from "./environment.ts";
 import { HttpAnswers } from "./http-answers.ts";
 import { Pipe } from "./pipe.ts";
 import { ServiceSocket } from "./service-socket.ts";
+import { TYPED_RESPONSE, UNPACKING_FETCH } from "./web-globals.ts";
 
 /** The stream to the agent: a file descriptor. */
 export const AGENT_STREAM = 3;
@@ -35,7 +36,8 @@ interface Context {
   passThroughOnException(): void;
 }
 
-async function load(name: string, program: Uint8Array): Promise<Service | undefined> {
+/** Resolves with the module, because the router of itty-router has every method, and `await` would call its then(). */
+async function load(name: string, program: Uint8Array): Promise<{ readonly default?: Service }> {
   const path = `service:${name}`;
   const contents = fromUtf8(program);
   Bun.plugin({
@@ -43,7 +45,7 @@ async function load(name: string, program: Uint8Array): Promise<Service | undefi
     setup: (build) => void build.module(path, () => ({ contents, loader: "js" })),
   });
   try {
-    return ((await import(path)) as { readonly default?: Service }).default;
+    return await import(path);
   } catch (error) {
     console.error(traceOf(error));
     if ((error as NodeJS.ErrnoException).syscall !== "listen") throw error;
@@ -53,6 +55,13 @@ async function load(name: string, program: Uint8Array): Promise<Service | undefi
   }
 }
 
+/** A router may make up a function for any name that it is asked for. */
+function offers(service: unknown, name: string): boolean {
+  return name in Object(service) && typeof Object(service)[name] === "function";
+}
+
+/** The environment of this process. */
+type Variables = Record<string, string | undefined>;
 type LoadManagers = () => Promise<NonNullable<Service["run"]>>;
 
 class ServiceMain {
@@ -72,9 +81,11 @@ class ServiceMain {
   };
 
   readonly #managers: LoadManagers;
+  readonly #variables: Variables;
 
   /** `ask` asks the agent. */
-  constructor(ask: AskHttp, managers: LoadManagers) {
+  constructor(ask: AskHttp, managers: LoadManagers, variables: Variables) {
+    this.#variables = variables;
     this.#managers = managers;
     this.#answers = new HttpAnswers(
       String(process.pid),
@@ -121,20 +132,26 @@ class ServiceMain {
   async #start(said: Uint8Array): Promise<void> {
     const { content, head } = splitHead(said);
     const start = head as Start;
+    Object.assign(this.#variables, start.settings);
     // Only the managers have no program of their own.
-    const service =
-      content.length === 0 ? { run: await this.#managers() } : await load(start.name, content);
-    if (typeof service?.fetch !== "function" && typeof service?.run !== "function") {
+    const { default: service } =
+      content.length === 0
+        ? { default: { run: await this.#managers() } }
+        : await load(start.name, content);
+    if (!offers(service, "fetch") && !offers(service, "run")) {
       throw new Error("its module has no `export default { fetch(request) { ... } }`");
     }
-    this.#service = service;
+    if (offers(service, "scheduled")) {
+      console.error("mycelium: scheduled() is never called; do such work in run(env, signal)");
+    }
+    this.#service = service as Service;
     this.#environment = environmentOf(
       start,
       (request) => this.#answers.fetch(request),
       (request) => this.#upgrade(request),
     );
     // After the answer to the agent.
-    if (service.run !== undefined) setTimeout(() => (this.#running = this.#run()), 0);
+    if (offers(service, "run")) setTimeout(() => (this.#running = this.#run()), 0);
   }
 
   #upgrade(request: Request): ReturnType<Environment["upgradeWebSocket"]> {
@@ -184,21 +201,11 @@ function traceOf(error: unknown): unknown {
   return error instanceof Error ? error.stack?.replace(/\n.*\/\$bunfs\/.*/g, "") : error;
 }
 
-/** Text has its type in the headers, as the standard says. Bun adds it later, when its own server sends the answer. */
-const TYPED_RESPONSE = new Proxy(Response, {
-  construct: (target, args, made) => {
-    const answer: Response = Reflect.construct(target, args, made);
-    if (typeof args[0] === "string" && !answer.headers.has("content-type")) {
-      answer.headers.set("content-type", "text/plain;charset=utf-8");
-    }
-    return answer;
-  },
-});
-
 /** Ends the process when the agent has closed the stream. `managers`: the program of the network's own managers. */
-export async function runService(managers: LoadManagers): Promise<void> {
+export async function runService(managers: LoadManagers, variables: Variables): Promise<void> {
   globalThis.Response = TYPED_RESPONSE;
-  const main = new ServiceMain((what, said) => pipe.ask(what, said), managers);
+  globalThis.fetch = UNPACKING_FETCH;
+  const main = new ServiceMain((what, said) => pipe.ask(what, said), managers, variables);
   process.on("SIGTERM", () => main.stop());
   // Ctrl-C reaches all processes of a terminal, but the agent ends its services itself.
   process.on("SIGINT", () => {});

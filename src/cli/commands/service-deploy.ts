@@ -61,7 +61,7 @@ const HOW_ARGS = {
   set: {
     type: "string",
     valueHint: "NAME=VALUE...",
-    description: "a setting for the program, which finds it in `env.settings`",
+    description: "a setting for the program, which finds it in `env.settings` and `process.env`",
   },
 } as const;
 

@@ -248,6 +248,30 @@ test("a Worker with packages runs as it is, and errors name the lines of its aut
   expect(await first.command("service", "list")).not.toContain("new");
 }, 60_000);
 
+/** As that of itty-router, which makes up a method for every name. */
+const ROUTER = `const early = process.env.KEY;
+  let left = 0;
+  const fetch = (request, env) => {
+    if (!request.url.endsWith("/events")) return Response.json([early, env.KEY, process.env.NODE_ENV, left]);
+    request.signal.addEventListener("abort", () => left++);
+    return new Response(new ReadableStream({ start: (events) => events.enqueue("hello") }));
+  };
+  export default { __proto__: new Proxy({}, { get: () => () => {} }), fetch };`;
+
+test("a router of a package runs, finds its settings where it is used to, and notices who leaves", async () => {
+  const [first] = nodes as [ClusterNode];
+  const path = join(lab.directory, "router.js");
+  writeFileSync(path, ROUTER);
+  await first.command("service", "deploy", path, "--set", "KEY=moss");
+  const url = `http://${first.target.host}:${first.target.port}/router`;
+  const state = async () => (await (await fetch(url)).json()) as unknown[];
+  expect(await state()).toEqual(["moss", "moss", "production", 0]);
+  const leaving = new AbortController();
+  await fetch(`${url}/events`, { signal: leaving.signal });
+  leaving.abort();
+  await until("the signal of the request", async () => ((await state())[3] === 1 ? true : null));
+}, 60_000);
+
 const SITE = `
   const heard = [];
   const routes = {
