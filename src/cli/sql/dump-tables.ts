@@ -19,9 +19,10 @@ const SCHEMA_ROW = new RegExp(
   "i",
 );
 const DUMP_START = /^PRAGMA foreign_keys=OFF$/;
-/** SQLite creates this table by itself. */
-const OWN_SEQUENCE = /^(?:CREATE TABLE IF NOT EXISTS|DELETE FROM) sqlite_sequence\b/;
-const SEQUENCE = /^INSERT INTO sqlite_sequence VALUES\(('(?:[^']|'')*'),/;
+const OWN_TABLE = /^INSERT INTO "?sqlite_/;
+/** SQLite creates this table by itself. Dumps of rqlite quote its name. */
+const OWN_SEQUENCE = /^(?:CREATE TABLE IF NOT EXISTS|DELETE FROM) "?sqlite_sequence\b/;
+const SEQUENCE = /^INSERT INTO "?sqlite_sequence"? VALUES\(('(?:[^']|'')*'),/;
 /** Statistics that only some builds of SQLite keep. */
 const OTHER_STATISTICS = /^INSERT INTO sqlite_stat[2-9] /;
 const WRITABLE_SCHEMA = /^PRAGMA\s+writable_schema\s*=\s*\w+$/i;
@@ -50,7 +51,7 @@ export class DumpTables {
       if (this.#isDump) this.#earlierTables = await tableNames(this.#run);
     }
     if (!this.#isDump) return [statement];
-    if (sql.startsWith("INSERT INTO sqlite_")) return this.#inOwnTable(statement);
+    if (OWN_TABLE.test(sql)) return this.#inOwnTable(statement);
     if (BEHIND_TABLES.test(sql)) await this.#createWaiting();
     if (sql === "COMMIT") return [...this.#beforeCommit.splice(0), statement];
     return OWN_SEQUENCE.test(sql) || WRITABLE_SCHEMA.test(sql) ? [] : [statement];

@@ -194,6 +194,18 @@ describe("a script", () => {
     expect((await sql(".tables")).out).toBe("");
   });
 
+  test("of rqlite leaves the sequences of other tables as they are", async () => {
+    const { out } = await sql(
+      `PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;
+      CREATE TABLE loaded (id INTEGER PRIMARY KEY AUTOINCREMENT);
+      INSERT INTO sqlite_sequence(name, seq) VALUES ('earlier', 5), ('loaded', 1);
+      DELETE FROM "sqlite_sequence";
+      INSERT INTO "sqlite_sequence" VALUES('loaded',9);
+      SELECT * FROM sqlite_sequence;\nROLLBACK;`,
+    );
+    expect(out).toBe("earlier|5\nloaded|9");
+  });
+
   test("runs triggers and checks foreign keys for each row", async () => {
     const inserts = (values: (i: number) => string) =>
       Array.from({ length: 40 }, (_, i) => `INSERT INTO t VALUES(${values(i)});\n`).join("");
