@@ -219,6 +219,7 @@ const ROW_COUNT_MAX = 100_000_000;
 const SKIPPED = 0;
 const FAILED = 1;
 const DONE = 2;
+const FAILED_HALFWAY = 3;
 
 export function encodeProgramResult(result: ProgramResult): Uint8Array {
   return writtenResult(result).finish();
@@ -264,10 +265,13 @@ function writeOutcome(writer: PackWriter, outcome: StepOutcome): void {
     writer.u8(DONE);
     writeStatementResult(writer, outcome.result);
   } else {
-    writer.u8(FAILED);
+    writer.u8(outcome.kept === undefined ? FAILED : FAILED_HALFWAY);
     writer.text(outcome.error.code);
     writer.varint(outcome.error.extendedCode);
     writer.text(outcome.error.message);
+    if (outcome.kept === undefined) return;
+    writer.varint(outcome.kept.changes);
+    writer.value(outcome.kept.lastInsertRowid);
   }
 }
 
@@ -275,13 +279,17 @@ function readOutcome(reader: PackReader): StepOutcome {
   const tag = reader.u8();
   if (tag === SKIPPED) return null;
   if (tag === DONE) return { ok: true, result: readStatementResult(reader) };
-  if (tag !== FAILED) throw reader.damaged(`outcome tag ${tag}`);
+  if (tag !== FAILED && tag !== FAILED_HALFWAY) throw reader.damaged(`outcome tag ${tag}`);
   const error: SqlError = {
     code: reader.text(),
     extendedCode: reader.varint(0xffff_ffff),
     message: reader.repeatedText(Number.MAX_SAFE_INTEGER),
   };
-  return { ok: false, error };
+  if (tag === FAILED) return { ok: false, error };
+  const changes = reader.varint(Number.MAX_SAFE_INTEGER);
+  const lastInsertRowid = reader.value();
+  if (typeof lastInsertRowid !== "bigint") throw reader.damaged("a rowid that is no integer");
+  return { ok: false, error, kept: { changes, lastInsertRowid } };
 }
 
 function writeStatementResult(writer: PackWriter, result: StatementResult): void {

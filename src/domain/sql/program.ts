@@ -84,8 +84,14 @@ export interface StatementResult {
 /** Null if the step did not run, because of its condition. */
 export type StepOutcome =
   | { readonly ok: true; readonly result: StatementResult }
-  | { readonly ok: false; readonly error: SqlError }
+  | { readonly ok: false; readonly error: SqlError; readonly kept?: KeptRows }
   | null;
+
+/** What a failed statement has changed before, if that stays, as with OR FAIL. */
+export interface KeptRows {
+  readonly changes: number;
+  readonly lastInsertRowid: bigint;
+}
 
 /** The outcome of a statement without columns and rows, as BEGIN, COMMIT and ROLLBACK. */
 export const CONTROL_DONE: StepOutcome = {

@@ -65,9 +65,10 @@ export class ConnectionMemory {
       if (outcome === null) continue;
       if (kind.writes) {
         this.#hasCounts = true;
-        changes = outcome.ok ? outcome.result.affectedRowCount : 0;
+        changes = outcome.ok ? outcome.result.affectedRowCount : (outcome.kept?.changes ?? 0);
         // A write is given the earlier rowid, so none in its result means that it has inserted the rowid 0.
         if (outcome.ok) lastInsertRowid = outcome.result.lastInsertRowid ?? 0n;
+        else lastInsertRowid = outcome.kept?.lastInsertRowid ?? lastInsertRowid;
       }
       if (!outcome.ok) continue;
       // This setting ends with the transaction; outside of one it ends with the statement.

@@ -152,6 +152,24 @@ export function connectionCases(node: () => SuiteNode): void {
       );
     });
 
+    test("they count the rows that a failed write keeps", async () => {
+      const connection = new RawConnection(node());
+      await same(
+        "DROP TABLE IF EXISTS counted",
+        "CREATE TABLE counted (id INTEGER PRIMARY KEY, a UNIQUE, b UNIQUE ON CONFLICT FAIL)",
+      );
+      const asked = "SELECT last_insert_rowid(), changes()";
+      for (const sql of [
+        "INSERT OR FAIL INTO counted (a) VALUES (1), (2), (1), (3)",
+        "INSERT INTO counted (a) VALUES (1)",
+        "INSERT INTO counted (b) VALUES (1), (1)",
+      ]) {
+        expect(await connection.attempt(sql)).toBe("SQLITE_CONSTRAINT");
+        expect(() => plain.exec(sql)).toThrow();
+        expect(await connection.run(asked)).toEqual(runPlain(plain, asked));
+      }
+    });
+
     test("triggers see them as well, until they write themselves", async () => {
       await same(
         "DROP TABLE IF EXISTS counted",

@@ -309,10 +309,16 @@ export class ProgramRunner {
     }
     if (mark) this.#unmark(failure);
     if (!statement.describeOnly) this.#noteSchemaChange(plan, failure === null);
-    if (failure !== null || result === null) {
-      return failed(failure ?? sqlError(SQLITE_ERROR, "no result"));
-    }
-    return done(result);
+    if (failure !== null) return this.#failedWith(failure, plan);
+    return result === null ? failed(sqlError(SQLITE_ERROR, "no result")) : done(result);
+  }
+
+  /** A write that meets a constraint with the resolution FAIL keeps the rows that it has changed before. */
+  #failedWith(error: SqlError, plan: StatementPlan): StepOutcome {
+    const isOfConstraint = error.code.startsWith("SQLITE_CONSTRAINT") && !isUndoneHere(error);
+    if (plan.classification.kind !== "write" || !isOfConstraint) return failed(error);
+    const kept = this.#parts.guard.counts();
+    return kept.changes > 0 ? { ok: false, error, kept } : failed(error);
   }
 
   #watch(statement: Statement, { deadlineMs }: RunOptions): void {
