@@ -84,6 +84,11 @@ export class StateDirectory {
     }
   }
 
+  /** Whether Mycelium has not used this directory before, so that all it had is somebody else's. */
+  get isNew(): boolean {
+    return this.#isNew;
+  }
+
   /**
    * False if the directory was removed, moved or hidden by a mount while in use: writes to open files would then be
    * lost. Disk errors are left to whoever writes.

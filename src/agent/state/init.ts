@@ -18,7 +18,7 @@ import { voteWeight } from "../../domain/trust/index.ts";
 import type { RecoveredGroup } from "../../ports/index.ts";
 import { createFirstGroups } from "../groups.ts";
 import { finishSettingAside } from "./left-node.ts";
-import { holdsNode, JOINING_FILE, NODE_FILES, saveNodeState } from "./node-state.ts";
+import { holdsNode, JOINING_FILE, NODE_FILES, OWN_NAMES, saveNodeState } from "./node-state.ts";
 
 /** Minimum share of the vote weight for decisions; the bound for Byzantine safety may demand more. */
 const DECISION_THRESHOLD_PERCENT = 50;
@@ -57,6 +57,7 @@ export async function inNewNode<T>(
           "--state, or leave that network first with `mycelium leave`",
       );
     }
+    assertNothingInTheWay(directory, command);
     finishSettingAside(config, directory);
     try {
       removeNode(directory);
@@ -69,6 +70,18 @@ export async function inNewNode<T>(
   } finally {
     directory.close();
   }
+}
+
+/** A node deletes what it finds under its own names, and people call their folders `files` or `log`, too. */
+function assertNothingInTheWay(directory: StateDirectory, command: string): void {
+  const found = directory.isNew ? OWN_NAMES.filter((name) => directory.has(name)) : [];
+  if (found.length === 0) return;
+  directory.discard();
+  throw new MyceliumError(
+    "STATE_FOREIGN",
+    `Cannot ${command}: ${directory.path} has ${found.join(", ")}, which a node would replace by its own; choose a ` +
+      `directory for it alone, as --state ${directory.file("mycelium")}`,
+  );
 }
 
 export function removeNode(directory: StateDirectory): void {

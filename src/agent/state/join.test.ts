@@ -105,3 +105,10 @@ test("without a connection nothing was sent, so nobody is told that an answer wa
   const failed = refusal({ MYCELIUM_STATE: join(directory, "apart") }, tokenFor("224.0.0.1:1"));
   expect(await failed).toBe("UNREACHABLE");
 });
+
+test("a directory whose folders have the names of a node's own is refused, and stays as it is", async () => {
+  const own = mkdtempSync(join(directory, "photos-"));
+  await Bun.write(join(own, "files/moss.jpg"), "moss");
+  expect(await refusal({ MYCELIUM_STATE: own })).toBe("STATE_FOREIGN");
+  expect(readdirSync(own, { recursive: true }).sort()).toEqual(["files", "files/moss.jpg"]);
+});

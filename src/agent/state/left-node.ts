@@ -51,6 +51,7 @@ export function bringBack(config: Config): void {
     finishSettingAside(config, directory);
     const name = latestLeft(directory.path);
     if (name === null) {
+      directory.discard();
       throw new MyceliumError(
         "STATE_MISSING",
         `Cannot bring a node back: none is set aside in ${config.state} that its network would take; make a network with \`mycelium init\`, or ` +

@@ -62,6 +62,9 @@ export const NODE_FILES = [
   "files",
 ] as const;
 
+/** The names under which a node deletes what it does not know. `install.sh --purge` lists them, too. */
+export const OWN_NAMES = [...NODE_FILES, "copies", "update"] as const;
+
 export interface NodeState {
   readonly key: NodeKey;
   readonly network: Network;
