@@ -738,6 +738,42 @@ leave_network() {
     "\`mycelium node remove ID\` takes it out"
 }
 
+# is_own PATH: whether a node has made this entry of its state directory.
+is_own() {
+  name=${1##*/}
+  case ${name%.new} in
+    node.key | joining.key | isolation.key | isolation.renewed | authority.key | https.pem | https.public) ;;
+    genesis.cbor | grant.cbor | members.cbor | spores.cbor | system.state | system-[ab].state | replica.life | replica.forgotten) ;;
+    state.json | config.toml | network-settings.json | lock | lock-journal | guard.so) ;;
+    mycelium.log | mycelium.log.1 | mycelium.pid | mycelium.sock | last-backup | log-archived | log-part | update-attempt | votes) ;;
+    log | files | copies | slots | update | left-[0-9a-f]*-[0-9]*) ;;
+    # Each database is a directory. A file with such a name is a backup.
+    mycelium.db | mycelium.*.[0-9]*.db | *.left-[0-9a-f]*-[0-9]* | *.dropped-[0-9]*) [ -d "$1" ] ;;
+    *) return 1 ;;
+  esac
+}
+
+# Deletes only what nodes have made: people keep backups and certificates in the state directory, too.
+delete_data() {
+  [ -d "$state" ] || return 0
+  say "Deleting the data in $state"
+  others=''
+  for entry in "$state"/* "$state"/.[!.]*; do
+    [ -e "$entry" ] || [ -L "$entry" ] || continue
+    if ! is_own "$entry"; then
+      others="$others ${entry##*/}"
+    elif [ "$dry_run" = no ]; then
+      rm -rf "$entry"
+    fi
+  done
+  if [ -n "$others" ]; then
+    say "$state stays, with what is not Mycelium's:$others"
+  else
+    # A mount point cannot be removed.
+    step rmdir "$state" 2>/dev/null || :
+  fi
+}
+
 remove() {
   leave_network
   say "Stopping the node"
@@ -760,12 +796,11 @@ remove() {
     fi
     return 0
   fi
-  if is_shared; then
+  if [ -n "$chosen_state" ] && ! has_node && ! [ -f "$state/state.json" ]; then
     say "$state holds no data of Mycelium: it stays as it is"
     return 0
   fi
-  say "Deleting the data"
-  step rm -rf "$state"
+  delete_data
   if [ -n "$owner" ]; then
     step rm -rf /etc/mycelium
     ! id "$owner" >/dev/null 2>&1 || remove_user
@@ -778,7 +813,7 @@ remove() {
 install() {
   check_platform
   [ -n "$source" ] || check_tools
-  ! is_shared || fail "$state has other files or is a whole disk, and --purge would delete all that is there:" \
+  ! is_shared || fail "$state has other files or is a whole disk, and only the node could open it afterwards:" \
     "choose a directory of its own, as --state $state/mycelium"
   check_space
   check_ports
@@ -811,9 +846,10 @@ install() {
     return 0
   fi
   start_node
+  # Before what may fail: the node then stays installed, and must not be gone after the next boot.
+  start_at_boot
   join_again
   wait_healthy
-  start_at_boot
   [ "$dry_run" = yes ] || remove_leftovers
   next_steps
 }

@@ -10,7 +10,7 @@ case " ${FAKE_FAILS:-} " in *" $command "*) echo "$command was refused" >&2; exi
 case $command in
   --launcher-verify | doctor) ;;
   --launcher-info) printf '{"coreSha256":"%s"}\n' "$(sha256sum "$0" | cut -d ' ' -f 1)" ;;
-  init | join) : >"$state/node.key" ;;
+  init | join) : >"$state/state.json" && : >"$state/node.key" ;;
   run)
     echo 1 >"$state/mycelium.pid"
     [ -n "${FAKE_REVERTS:-}" ] || exit 0

@@ -22,6 +22,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { OWN_NAMES } from "../../../src/agent/state/node-state.ts";
 import { makeRelease, makeReleaseKey, putSums, sha256 } from "./release-fixture.ts";
 
 const FAKE = readFileSync(join(import.meta.dir, "fake-mycelium.sh"), "utf8");
@@ -365,6 +366,15 @@ describe("curl | sh", () => {
     expect(readdirSync(units)).toEqual([]);
   });
 
+  test("a node that stays installed starts at boot, also if its join was refused", async () => {
+    tool("crontab", `[ "$1" = -l ] || cat >${machine}/cron`);
+    await install();
+    await install({ flags: ["--uninstall"] });
+    rmSync(join(machine, "cron"));
+    expect((await install({ flags: ["join", "token"], fails: "join" })).status).toBe(1);
+    expect(readFileSync(join(machine, "cron"), "utf8")).toContain("@reboot");
+  });
+
   test("if nothing starts the node at boot, says what to type", async () => {
     expect((await install()).out).toContain(`after a reboot type ${program()} run --background`);
   });
@@ -388,6 +398,26 @@ describe("curl | sh", () => {
     expect(existsSync(join(state(), "node.key"))).toBe(true);
     expect((await install({ flags: ["--uninstall", "--purge"] })).status).toBe(0);
     expect(existsSync(state())).toBe(false);
+  });
+
+  test("--purge deletes all that a node makes, and nothing that people have put beside it", async () => {
+    await install();
+    const others = [".env", "mycelium.copy.2026.db", "my notes.sqlite"];
+    for (const name of [...OWN_NAMES, ...others]) writeFileSync(join(state(), name), "");
+    for (const name of ["db", "db.left-0f3a5c7e-1", "logs.2.db", "old.1.db.dropped-1"]) {
+      mkdirSync(join(state(), `mycelium.${name}`));
+    }
+    const { out, status } = await install({ flags: ["--purge"] });
+    expect(status).toBe(0);
+    expect(out).toContain("my notes.sqlite");
+    expect(readdirSync(state()).sort()).toEqual(others.sort());
+  });
+
+  test("--purge leaves a directory alone that never had a node, whatever its files are called", async () => {
+    mkdirSync(join(state(), "files"), { recursive: true });
+    writeFileSync(join(state(), "config.toml"), "");
+    expect((await install({ flags: ["--purge"] })).status).toBe(0);
+    expect(readdirSync(state()).sort()).toEqual(["config.toml", "files"]);
   });
 
   test("a directory with other files becomes no state directory, and --purge leaves it as it is", async () => {
