@@ -52,6 +52,7 @@ export interface RunOptions {
   /** Whether to accept a state directory that was moved. */
   readonly adopt: boolean;
   readonly launch: Launch;
+  readonly writeLog: (line: string) => void;
 }
 
 /** How long a node with a hanging writer has to hand over leadership and answer clients before it stops. */
@@ -67,7 +68,7 @@ export async function runAgent(options: RunOptions): Promise<number> {
   let loaded = options.load();
   const { config } = loaded;
   const { promise: signalled, resolve: end } = Promise.withResolvers<Ending>();
-  const bare = makeHost(() => loaded.config);
+  const bare = makeHost(() => loaded.config, options.writeLog);
   let isStopAsked = false;
   const onSignal = () => {
     isStopAsked = true;
@@ -248,7 +249,7 @@ async function untilEnded(ended: Promise<Ending>): Promise<Ending> {
   }
 }
 
-function makeHost(settings: () => Config): Omit<Host, "slots"> {
+function makeHost(settings: () => Config, writeLog: RunOptions["writeLog"]): Omit<Host, "slots"> {
   const clock = new SystemClock();
   const last = new LastLines();
   const lastLines = (after: number) => last.after(after);
@@ -260,7 +261,7 @@ function makeHost(settings: () => Config): Omit<Host, "slots"> {
     format: settings().logFormat,
     write: (line) => {
       last.add(line, clock.wallMs());
-      process.stderr.write(line);
+      writeLog(line);
     },
   });
   const onFatal = (error: unknown): void => {

@@ -2,7 +2,9 @@
 
 import {
   closeSync,
+  copyFileSync,
   fstatSync,
+  ftruncateSync,
   mkdirSync,
   openSync,
   readFileSync,
@@ -22,9 +24,10 @@ const STOP_TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 25;
 /** Time for the first election, so that `mycelium status` right after the start does not report a missing leader. */
 const LEADER_WAIT_MS = 3_000;
-/** A log longer than this is renamed at the next start; one older log is kept. */
-const LOG_SIZE_MAX = 16 * 1_024 * 1_024;
+/** A log begins again at this size, and one older log is kept. It is small because the node waits while it is copied. */
+const LOG_SIZE_MAX = 4 * 1_024 * 1_024;
 const LOG_LINES_SHOWN = 5;
+const STANDARD_ERROR = 2;
 
 const pidPath = (stateDirectory: string) => `${stateDirectory}/mycelium.pid`;
 export const logPath = (stateDirectory: string) => `${stateDirectory}/mycelium.log`;
@@ -183,6 +186,45 @@ function openLog(stateDirectory: string): number {
   });
 }
 
+/**
+ * Returns the function by which a node writes a line to standard error, and which limits the size of mycelium.log if that is where
+ * it goes. The file is copied and emptied, not renamed, because the launcher and the node's children keep it open.
+ */
+export function logWriter(stateDirectory: string): (line: string) => void {
+  const path = logPath(stateDirectory);
+  const own = fstatSync(STANDARD_ERROR);
+  const log = statSync(path, { throwIfNoEntry: false });
+  const isLog = log?.ino === own.ino && log.dev === own.dev;
+  let sizeBytes = own.size;
+  return (line) => {
+    if (isLog && sizeBytes >= LOG_SIZE_MAX) {
+      sizeBytes = 0;
+      beginLogAgain(path);
+    }
+    sizeBytes += Buffer.byteLength(line);
+    process.stderr.write(line);
+  };
+}
+
+/** A node goes on when its log cannot be cut. If the disk has no room for the copy, the old lines are lost. */
+function beginLogAgain(path: string): void {
+  try {
+    try {
+      rmSync(`${path}.1`, { force: true });
+      copyFileSync(path, `${path}.1`);
+    } finally {
+      ftruncateSync(STANDARD_ERROR, 0);
+    }
+  } catch (error) {
+    const told = {
+      time: new Date(),
+      level: "warn",
+      message: "older lines of the log are not kept",
+    };
+    process.stderr.write(`${JSON.stringify({ ...told, reason: reasonOf(error) })}\n`);
+  }
+}
+
 function writePid(stateDirectory: string, pid: number): void {
   const path = pidPath(stateDirectory);
   asOwnerOf(stateDirectory, () => {
@@ -191,10 +233,12 @@ function writePid(stateDirectory: string, pid: number): void {
   });
 }
 
-/** Reads the log from `startBytes` on, where this run began. */
+/** Reads the log from `startBytes` on, where this run began, or all of it if it has begun again since. */
 function failedStart(stateDirectory: string, outcome: string, startBytes: number): MyceliumError {
   const path = logPath(stateDirectory);
-  const lines = readFileSync(path).subarray(startBytes).toString().trimEnd().split("\n");
+  const log = readFileSync(path);
+  const ofRun = log.length < startBytes ? log : log.subarray(startBytes);
+  const lines = ofRun.toString().trimEnd().split("\n");
   // For an expected error the agent's last line is the reason.
   const reason = /^(?:error|mycelium): (.*)/.exec(lines.at(-1) ?? "")?.[1];
   return new MyceliumError(

@@ -6,7 +6,7 @@
 import { MyceliumError } from "../../base/index.ts";
 import { foreignEntriesIn } from "../../disk/index.ts";
 import { type Config, explainConfig, loadConfig } from "../../domain/config/index.ts";
-import { logPath, startInBackground, takeOverPid, untilStopped } from "../background.ts";
+import { logPath, logWriter, startInBackground, takeOverPid, untilStopped } from "../background.ts";
 import { command, STATE_ARG } from "../command.ts";
 import { exitStatus, runAsOwner, spawnSelf } from "../self.ts";
 import { serviceOf } from "../service.ts";
@@ -58,6 +58,7 @@ export const runCommand = command({
         };
       },
       adopt: args.adopt === true,
+      writeLog: logWriter(config.state),
       launch: {
         launcher: terminal.environment["MYCELIUM_LAUNCHER"] || null,
         environment: terminal.environment,
