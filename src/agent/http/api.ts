@@ -14,7 +14,14 @@ import {
   Rounds,
   utf8,
 } from "../../base/index.ts";
-import { localSocketPath, openApi, type Status, statusShape } from "../../domain/api/index.ts";
+import {
+  localSocketPath,
+  openApi,
+  REQUESTS,
+  type RequestName,
+  type Status,
+  statusShape,
+} from "../../domain/api/index.ts";
 import { databaseOfService, MANAGERS } from "../../domain/system/index.ts";
 import { codec } from "../../domain/wire/index.ts";
 import type { Answers, Component, SqlService } from "../../ports/index.ts";
@@ -39,11 +46,14 @@ const ASK_MS = 3_000;
 const TOLD_MS = 100;
 /** Enough for 10,000 nodes. A miner could fill the memory of those who watch the network. */
 const ANSWER_SIZE_BYTES_MAX = 4 * 1_048_576;
+/** Free space that the log needs to record a change of the network. */
+const RECORD_ROOM_BYTES = 64 * 1_024;
+const MANAGERS_SHARD = databaseOfService(MANAGERS);
 const statusCodec = codec(statusShape, "a node's status");
 
 type Parts = GatewayParts &
   Needs<"end" | "openHttp" | "members" | "node" | "place" | "readiness" | "renderMetrics"> &
-  Needs<"grant" | "settings" | "shards" | "transport"> & { readonly acts: Acts };
+  Needs<"grant" | "raft" | "settings" | "shards" | "transport">;
 
 export class Api implements Component {
   readonly name = "api";
@@ -66,7 +76,10 @@ export class Api implements Component {
       settled: () => members.settled(),
       assertMay: (...asked) => admission.assertMay(...asked),
       acted: (act) => acts.note(act),
-      ask: (name, question) => node.ask(name, question),
+      ask: (name, question) => {
+        this.#assertCanRecord(name);
+        return node.ask(name, question);
+      },
       serve: (...request) =>
         node.part(PublicCertificate)?.proof(request[0].url) ??
         node.part(Services)?.answer(...request) ??
@@ -111,6 +124,21 @@ export class Api implements Component {
       return this.#told;
     },
   };
+
+  /**
+   * Throws DISK_FULL for an operator's change if the log cannot take it. Else it would wait for room, and take effect long after its
+   * sender has given up. The reserve may be used, so that a token can be revoked or a shard dropped while SQL is refused already.
+   */
+  #assertCanRecord(name: RequestName): void {
+    if (name.startsWith("GET ") || REQUESTS[name].may !== "operator") return;
+    const { directory, raft } = this.#parts;
+    if (!raft.consensus.diskIsFull && directory.freeBytes() >= RECORD_ROOM_BYTES) return;
+    throw new MyceliumError(
+      "DISK_FULL",
+      `Cannot change the network from this node: the disk of ${directory.path} is full; nothing was changed; free some space, or ` +
+        "do it on another node",
+    );
+  }
 
   async #metricsOf(other: NodeId): Promise<string> {
     if (other === this.#parts.grant.member) return this.#metrics();

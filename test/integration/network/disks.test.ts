@@ -58,6 +58,9 @@ test("a full disk: writes fail with SQLITE_FULL, reads continue, and all works a
     expect(shell).toMatchObject({ status: 1, out: "" });
     expect(shell.error).toContain("SQLITE_FULL");
   }
+  const invite = await node.run(["token", "create"]);
+  expect(invite).toMatchObject({ status: 1, out: "" });
+  expect(invite.error).toContain("is full; nothing was changed");
   disks.empty(0);
   await until("a write", async () => {
     const told = await ask(node, "INSERT INTO notes VALUES ('after')");
@@ -81,7 +84,10 @@ test("a node with a full disk answers with what the others have", async () => {
   for (let count = 1; count <= 20; count++) {
     const written = await ask(other, "INSERT INTO notes VALUES (randomblob(100000))");
     expect(written.kind).toBe("ok");
-    const read = await ask(full, "SELECT count(*) FROM notes");
+    const counted = () => ask(full, "SELECT count(*) FROM notes");
+    let read = await counted();
+    // The first read may already wait for the node's own copy when it finds its disk full.
+    if (count === 1 && read.kind === "error") read = await counted();
     expect(read).toMatchObject({ kind: "ok", results: [[[String(count)]]] });
   }
   // People may look at any node.
