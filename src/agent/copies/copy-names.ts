@@ -41,7 +41,7 @@ export function copiesOf(
 
 /**
  * The newest backups of the other shards of the network whose backup of `main` is the newest, by shard. `isOld` if it was made
- * before the last but one backup of `main`: then the shard was probably dropped since.
+ * before the last but one backup of `main`: then the shard was dropped since, or could not be reached.
  */
 export function copiesBeside(
   names: readonly string[],

@@ -228,7 +228,8 @@ export class RemoteShard implements SqlService {
     throw new MyceliumError(
       call === "write" && last !== null ? "OUTCOME_UNKNOWN" : "UNREACHABLE",
       `Cannot reach shard ${this.#name}: ${last === null ? "no node that holds it is linked with this one" : reasonOf(last)}; ` +
-        "`mycelium shard list` shows who holds it: see that one of them runs, then try again",
+        "`mycelium shard list` shows who holds it: see that one of them runs, then try again; if those that had its data are gone for " +
+        `good, \`mycelium shard drop ${this.#name} --yes\` gives it up, and a backup brings it back`,
       { cause: last },
     );
   }

@@ -1,6 +1,6 @@
 /** `mycelium backup`: copies the database to a plain SQLite file while the node runs. The copy is consistent. */
 
-import { formatSizeBytes } from "../../base/index.ts";
+import { formatSizeBytes, MyceliumError, unlessRefused } from "../../base/index.ts";
 import { databaseOfService, MANAGERS } from "../../domain/system/index.ts";
 import { badArgument } from "../arguments.ts";
 import { command, EXIT } from "../command.ts";
@@ -61,32 +61,28 @@ export const backupCommand = command({
     const isOfOne = wanted !== null && wanted !== "all";
     const known = isOfOne ? [] : (await client.ask("GET /v1/shards")).shards;
     const others = known.map(({ name }) => name).filter((name) => !NOT_ASKED_FOR.has(name));
-    // `main` comes first, so that a shard that cannot be reached does not cost its copy.
-    const shards = wanted === "all" ? ["main", ...others] : [wanted ?? "main"];
-    for (const shard of shards) {
+    const backUp = async (shard: string) => {
       const answer = await makeBackup({
         fetchCopy: (name) => client.ask("GET /v1/copies/{shard}", { shard: name }),
         network,
         shard,
-        isOneOfMany: shards.length > 1,
+        isOneOfMany: wanted === "all" && others.length > 0,
         target,
         keepCount: args.keep ?? scheduledKeep,
         everyMs: args.every ?? null,
         config,
       });
-      if (answer === null) {
-        terminal.error(`There is a copy of ${shard} that is new enough.`);
-        continue;
-      }
+      if (answer === null) return terminal.error(`There is a copy of ${shard} that is new enough.`);
       if (!answer.isCurrent) {
         terminal.error(
           "The network has no quorum: this is a copy of what this node has, and the last writes may be missing.",
         );
       }
-      if (target === "-") continue;
       const text = `${answer.name}: ${formatSizeBytes(answer.sizeBytes)} of ${shard}, checked`;
-      terminal.out(args.json ? JSON.stringify(answer) : text);
-    }
+      if (target !== "-") terminal.out(args.json ? JSON.stringify(answer) : text);
+    };
+    await backUp(isOfOne ? wanted : "main");
+    if (wanted === "all") await backUpEach(others, backUp);
     const leftOut = wanted === null ? others : [];
     if (leftOut.length > 0) {
       terminal.error(
@@ -97,3 +93,16 @@ export const backupCommand = command({
     return EXIT.ok;
   },
 });
+
+/** A shard that fails does not cost the others their copies. Throws at the end if any has failed. */
+async function backUpEach(
+  shards: readonly string[],
+  backUp: (shard: string) => Promise<void>,
+): Promise<void> {
+  const failed = new Map<string, MyceliumError>();
+  for (const shard of shards) await unlessRefused(backUp(shard), (why) => failed.set(shard, why));
+  const [cause] = failed.values();
+  if (cause === undefined) return;
+  const message = `All shards are backed up but ${[...failed.keys()].join(", ")}. ${cause.message}`;
+  throw new MyceliumError(cause.code, message, { cause });
+}

@@ -74,7 +74,7 @@ export const restoreCommand = command({
         atMs !== null
           ? "--at only works for main"
           : isOld
-            ? "its backup is older than those of main, so it was probably dropped"
+            ? "its backup is older than those of main, so it was dropped, or could not be reached then"
             : null;
       if (obstacle !== null) {
         const way = `\`mycelium restore ${from} --shard ${name}\` restores it`;

@@ -10,7 +10,7 @@ import type { SqlOutcome } from "../../cluster/sql-client.ts";
 import { until } from "../../until.ts";
 import { EventReader } from "./event-reader.ts";
 import { Lab } from "./lab.ts";
-import { EXECUTABLE } from "./program.ts";
+import { EXECUTABLE, mycelium } from "./program.ts";
 
 type Shard = Answer<"POST /v1/shards">;
 
@@ -240,6 +240,10 @@ test("a node can be removed although a shard then has no quorum, and the lost sh
   const copy = new Database(file, { readonly: true });
   expect(copy.query("SELECT id FROM pair").all()).toContainEqual({ id: 7 });
   copy.close();
+  // `lone` comes first and cannot be reached, which must not cost `pair` its backup.
+  const all = await mycelium(["backup", lab.directory, "--state", asked.state]);
+  expect(all).toMatchObject({ status: 1, out: expect.stringContaining("of pair, checked") });
+  expect(all.error).toMatch(/backed up but lone\..*`mycelium shard drop lone --yes/);
   for (const name of removal.lost) await asked.command("shard", "drop", name, "--yes");
 });
 
