@@ -206,6 +206,12 @@ export class RaftGroups implements Component {
     const votes = (of: typeof members) => of.reduce((sum, { weight }) => sum + weight, 0);
     const total = votes(members);
     const reached = votes(members.filter(({ node }) => this.#parts.isLinked(node)));
+    if (members.length === 0 && !FIRST_GROUPS.includes(group)) {
+      return [
+        "this node is to hold it, but has not got it from another node yet",
+        `wait a moment; else ${shardLostTodo(group)}`,
+      ];
+    }
     if (members.length === 0) {
       return [
         "this node does not know the members yet, because their leader has not reached it",
@@ -236,8 +242,8 @@ export class RaftGroups implements Component {
 function shardLostTodo(group: GroupId): string {
   const name = nameOfShard(group);
   return (
-    `start the nodes that hold it: \`mycelium shard list\` names them; if they are gone for good, \`mycelium shard drop ${name} ` +
-    "--yes` gives it up, and a backup brings it back"
+    `start the nodes that hold it: \`mycelium shard list\` names them; if those that had its data are gone for good, ` +
+    `\`mycelium shard drop ${name} --yes\` gives it up, and a backup brings it back`
   );
 }
 

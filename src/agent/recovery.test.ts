@@ -59,6 +59,7 @@ function surveyAmong(others: readonly NodeId[], standing: object, lineage = "") 
       },
     },
     state: { network: { genesis: { name: "test" } } },
+    system: { state: () => ({ shards: new Map() }) },
     transport: {
       request: async () => standingCodec.encode({ ...report, positions: [], ...standing }),
     },

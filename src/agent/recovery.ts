@@ -38,7 +38,7 @@ const ASK_TIMEOUT_MS = 4_000;
 /** The first group decides, because it has the users' data. */
 const BY_IMPORTANCE: readonly GroupId[] = [MAIN, SYSTEM];
 
-type Parts = Needs<"directory" | "end" | "log" | "logger"> &
+type Parts = Needs<"directory" | "end" | "log" | "logger" | "system"> &
   Needs<"grant" | "links" | "members" | "membership" | "raft" | "state" | "transport">;
 
 export class Recovery implements Component {
@@ -110,6 +110,7 @@ export class Recovery implements Component {
       node: "node" in step ? step.node : null,
       lost: step.kind === "begin" ? [...step.lost] : [],
       mayLose: this.#mayLose(new Set(lost)),
+      missing: this.#missingShards(),
     };
   }
 
@@ -174,6 +175,12 @@ export class Recovery implements Component {
       configuration !== null &&
       hasQuorum(configuration, (replica) => lost.has(nodeOfReplica(replica)))
     );
+  }
+
+  #missingShards(): string[] {
+    const { raft, system } = this.#parts;
+    const isHere = (group: GroupId) => (raft.consensus.groupStatus(group)?.lastIndex ?? 0) > 0;
+    return [...system.state().shards].flatMap(([name, { group }]) => (isHere(group) ? [] : [name]));
   }
 
   #mayVote(): boolean {

@@ -50,6 +50,10 @@ export const recoverCommand = command({
       json: { begun: true },
       text: `${survey.network} takes writes again`,
       hints: [
+        ...(step === "begin" ? survey.missing : []).map(
+          (name) =>
+            `Shard ${name} is lost: \`mycelium shard drop ${name} --yes\` clears it away, and \`mycelium restore SOURCE --shard ${name}\` brings it back from a backup.`,
+        ),
         step === "begin"
           ? "Next: run `mycelium recover` on each other validator that is left, and replace what is lost with `mycelium token create`."
           : "`mycelium status` shows how this node catches up.",
@@ -100,9 +104,14 @@ function beginning(survey: RecoverySurvey): string {
   const lost = survey.lost.map((id) => nameOf(survey, id)).join(", ");
   const loss = survey.mayLose
     ? "Writes that only they had are lost, also if they were acknowledged."
-    : "Nothing that was acknowledged is lost.";
+    : "Nothing that was acknowledged is lost in the shards that it has.";
+  const missing = survey.missing.map(
+    (name) =>
+      `It has no copy of shard ${name}, which will be lost. If another node that is left has one, save it first: ` +
+      `\`mycelium backup ${name}.sqlite --shard ${name}\`.\n`,
+  );
   return (
-    `\nThis node can go on without ${lost}. ${loss}\n` +
+    `\nThis node can go on without ${lost}. ${loss}\n${missing.join("")}` +
     "They can never come back with their present keys, and SQL tokens that were made on them are void.\n" +
     "If one of them still runs somewhere, there will be two networks with one name: switch them off first."
   );

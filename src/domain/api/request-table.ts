@@ -405,6 +405,8 @@ export const REQUESTS = {
       lost: list(nodeIdShape, NODES_MAX),
       /** Whether they may have had a quorum among them, so that acknowledged writes can be lost. */
       mayLose: flag,
+      /** The shards of which this node has no copy. If it goes on alone, they are lost. */
+      missing: added(list(text(64), 1_000), []),
     }),
   },
   "POST /v1/recovery": {

@@ -385,6 +385,7 @@ export const localApiSamples: readonly Sample[] = [
       },
     ],
     ...{ step: "begin", waitMs: 0, node: null, lost: [third.nodeId], mayLose: true },
+    missing: [],
   }),
   api("recovery order", REQUESTS["POST /v1/recovery"].body, {
     step: "begin",

@@ -64,6 +64,8 @@ test(
     for (const node of others) if ((await node.status()).node.voteWeight > 0) voting.add(node);
     const [second, survivor] = [...voting] as [ClusterNode, ClusterNode];
     const learner = others.find((node) => !voting.has(node)) as ClusterNode;
+    const alone = ["--tables", "far", "--nodes", founder.id, "--copies", "1"];
+    await survivor.command("shard", "create", "far", ...alone);
     await until("all entries on the survivor", async () => {
       const [ahead, own] = await Promise.all([founder.status(), survivor.status()]);
       return own.store.applied >= ahead.store.applied;
@@ -79,11 +81,12 @@ test(
     expect((await step(survivor, "wait")).waitMs).toBeGreaterThan(0);
     const found = await step(survivor, "begin");
     expect(found.lost.map(String).sort()).toEqual(lost.map(({ id }) => id).sort());
-    expect(found.mayLose).toBe(true);
+    expect(found).toMatchObject({ mayLose: true, missing: ["far"] });
     for (const words of [[], ["--yes"], ["--yes", "--without", founder.id]]) {
       const refused = await recover(survivor, ...words);
       expect(refused).toMatchObject({ status: 2 });
       expect(refused.error).toContain("--yes --without");
+      expect(refused.error).toContain("no copy of shard far, which will be lost");
     }
     const without = lost.map(({ id }) => id).join();
     expect(await recover(survivor, "--yes", "--without", without)).toMatchObject({ status: 0 });
@@ -105,6 +108,11 @@ test(
     await until("the follower's vote", async () => (await learner.status()).node.voteWeight > 0);
     expect(await rowCount(learner)).toBe(ROWS + 1);
     expect(readdirSync(learner.state).filter((name) => name.includes(".dropped-"))).toHaveLength(1);
+    await until("advice for the lost shard, from the node that is to hold it", async () => {
+      const told = await Promise.all([survivor, learner].map((node) => node.command("status")));
+      return /shard drop far --yes/.test(told.join());
+    });
+    await survivor.command("shard", "drop", "far", "--yes");
 
     const machine = await lab.machine("replacement");
     const invite = await survivor.command("token", "create");
