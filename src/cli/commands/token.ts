@@ -1,7 +1,9 @@
 /** `mycelium token create | list | revoke`: tokens for machines that join and, with --sql or --api, for clients. */
 
-import { calledNode, isLoopback } from "../../base/index.ts";
+import { calledNode, errorCodeOf, isLoopback } from "../../base/index.ts";
 import { type Answer, type Question, REQUESTS } from "../../domain/api/index.ts";
+import { decodeJoinToken, idOfSqlToken, nodeKeyFromSeed } from "../../domain/identity/index.ts";
+import { tokenIdOf } from "../../domain/system/index.ts";
 import { badArgument } from "../arguments.ts";
 import { command, commandGroup, type Outcome, STATE_ARG } from "../command.ts";
 import { alignRows, timeText } from "../terminal.ts";
@@ -146,15 +148,31 @@ const revokeCommand = command({
     id: {
       type: "positional",
       required: true,
-      description: "the token's id, as `mycelium token list` shows it",
+      description: "the token itself, or its id as `mycelium token list` shows it",
     },
     ...STATE_ARG,
   },
   run: async ({ id }, { client }) => {
-    const answer = await client.ask("DELETE /v1/tokens/{id}", { id });
+    const answer = await client.ask("DELETE /v1/tokens/{id}", { id: idOf(id.trim()) });
     return { json: answer, text: `Revoked ${answer.revoked}` };
   },
 });
+
+/** Whoever finds a leaked token has the token, and the list only shows ids. */
+function idOf(typed: string): string {
+  if (/^[0-9a-f]{16}$/.test(typed)) return typed;
+  const id = idOfSqlToken(typed);
+  if (id !== null) return id;
+  try {
+    // At time 0 no token has expired.
+    return tokenIdOf(nodeKeyFromSeed(decodeJoinToken(typed, 0).seed).publicKey);
+  } catch (error) {
+    if (errorCodeOf(error) !== "BAD_TOKEN") throw error;
+    throw badArgument(
+      "Cannot revoke it: it is neither a whole token nor a token's id; `mycelium token list` shows the ids",
+    );
+  }
+}
 
 export const tokenCommand = commandGroup(
   "token",

@@ -64,6 +64,7 @@ export {
   authorityOfToken,
   clientTokenProblem,
   createSqlToken,
+  idOfSqlToken,
   isTokenOf,
   type SqlTokenClaims,
   SqlTokenVerifier,

@@ -145,6 +145,12 @@ export function authorityOfToken(token: string): string {
   return typeof ca === "string" ? ca : "";
 }
 
+/** The id by which a token is revoked; null if this is no token for clients. Its signature may be missing, and is not checked. */
+export function idOfSqlToken(token: string): string | null {
+  const { jti } = parseJson(token.split(".")[1] ?? "") ?? {};
+  return typeof jti === "string" && /^[0-9a-f]{16}$/.test(jti) ? jti : null;
+}
+
 /** Whether this claims to be a token of the network, valid or not. */
 export function isTokenOf(network: NetworkId, token: string): boolean {
   return parseJson(token.split(".")[1] ?? "")?.["aud"] === network;

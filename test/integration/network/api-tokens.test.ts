@@ -125,6 +125,15 @@ test("web pages of others cannot use the API: browsers get no permission, and th
   expect(status).toBe(401);
 });
 
+test("a token can be revoked by its own text, because a leaked one comes without its id", async () => {
+  for (const kind of [[], ["--sql", "ro"]]) {
+    const { id, token } = JSON.parse(await first.command("token", "create", ...kind, "--json"));
+    expect(await first.command("token", "revoke", token)).toContain(`Revoked ${id}`);
+    const cut = first.command("token", "revoke", token.slice(0, 70));
+    expect(await cut.then(String, String)).toContain("neither a whole token nor");
+  }
+});
+
 test("a token that was revoked, has expired, or is of a removed node ends on every node, with the answers it has open", async () => {
   const path = `${lab.directory}/talks.ts`;
   await Bun.write(
