@@ -5,14 +5,19 @@
 
 import { asNodeId, type NodeId } from "../../base/index.ts";
 import { type Act, actsShape, REQUESTS, type RequestName } from "../../domain/api/index.ts";
+import { idOfSqlToken } from "../../domain/identity/index.ts";
 import { codec, integer, object } from "../../domain/wire/index.ts";
-import type { Answers, Component } from "../../ports/index.ts";
+import type { Answers, Component, SqlService } from "../../ports/index.ts";
 import type { Needs } from "../node-ports.ts";
 
 const METHOD = "acts/after";
 const ASK_MS = 3_000;
 const KEPT_MAX = 500;
 const VALUE_LENGTH_MAX = 100;
+/** Who sends requests on the node's Unix socket. */
+export const OWNER = "the owner of the machine";
+const MANAGERS_WRITE = "Change settings, alerts or other data of the managers";
+const MANAGERS_TABLES = /\b(configurations|alert_addresses|events|acts)\b/g;
 const answerCodec = codec(actsShape, "acts");
 const questionCodec = codec(object({ after: integer() }), "a question for acts");
 
@@ -58,21 +63,49 @@ export class Acts implements Component {
   };
 
   note({ address, body, by, refusal, request, words }: NewAct): void {
-    const { clock, logger } = this.#parts;
-    const atMs = clock.wallMs();
-    const number = Math.max(atMs, (this.#acts.at(-1)?.number ?? 0) + 1);
-    const { help } = REQUESTS[request];
     const details = [...Object.entries(words), ...Object.entries(body ?? {})].flatMap(
       ([name, value]) => (isShort(value) ? [`${name} ${value}`] : []),
     );
-    const act = { number, atMs, by, address, what: help, details: details.join(", "), refusal };
-    this.#acts.push(act);
+    const what = REQUESTS[request].help;
+    this.#keep(request, { by, address, what, details: details.join(", "), refusal });
+  }
+
+  /**
+   * The managers' database as people use it. `mycelium config set` and `alert add` are SQL on it, so its writes are noted. Of their
+   * text only the tables are kept, because addresses for alerts have passwords.
+   */
+  notingWrites(sql: SqlService): SqlService {
+    const note = (sender: string | undefined, details: string) => {
+      const id = idOfSqlToken(sender ?? "");
+      const by = id === null ? OWNER : `token ${id}`;
+      this.#keep("SQL", { by, address: "", what: MANAGERS_WRITE, details, refusal: "" });
+    };
+    return {
+      ...sql,
+      write: (request, sender) => {
+        const texts = request.program.steps.map(({ statement }) => statement.sql);
+        note(sender, [...new Set(texts.join(" ").match(MANAGERS_TABLES))].join(", "));
+        return sql.write(request, sender);
+      },
+      begin: (mode, role, consistency, sender) => {
+        if (mode === "write") note(sender, "a transaction");
+        return sql.begin(mode, role, consistency, sender);
+      },
+    };
+  }
+
+  #keep(request: string, act: Omit<Act, "atMs" | "number">): void {
+    const { clock, logger } = this.#parts;
+    const { address, by, details, refusal } = act;
+    const atMs = clock.wallMs();
+    const number = Math.max(atMs, (this.#acts.at(-1)?.number ?? 0) + 1);
+    this.#acts.push({ number, atMs, ...act });
     if (this.#acts.length > KEPT_MAX) {
       // Refused requests cost nothing, and could push out what somebody wants to hide.
       const refused = this.#acts.findIndex((one) => one.refusal !== "");
       this.#acts.splice(Math.max(0, refused), 1);
     }
-    logger.info("asked to act", { by, address, request, details: act.details, refusal });
+    logger.info("asked to act", { by, address, request, details, refusal });
   }
 
   #after(after: number) {

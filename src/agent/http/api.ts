@@ -193,9 +193,9 @@ export class Api implements Component {
     this.#gateways.systemChanged();
   }
 
-  /** SQL on one shard. Throws BAD_ARGUMENT if it does not exist. */
+  /** SQL on one shard, for a service. Throws BAD_ARGUMENT if it does not exist. */
   sqlOf(shard: string): SqlGateway {
-    return this.#gateways.of(shard, "");
+    return this.#gateways.ofService(shard);
   }
 
   #ready(): Response {
@@ -220,7 +220,7 @@ export class Api implements Component {
 type GatewayParts = Needs<
   "clock" | "directory" | "guardPath" | "logger" | "metrics" | "process" | "secretBytes"
 > &
-  Needs<"admission" | "config" | "state" | "system">;
+  Needs<"admission" | "config" | "state" | "system"> & { readonly acts: Acts };
 
 /** Finds the SQL gateway for a request: for users' data by table or shard name, or for the network's own data. */
 class Gateways {
@@ -229,6 +229,8 @@ class Gateways {
   readonly #byTable: SqlGateway;
   /** Gateways for shards that clients have named. */
   readonly #named = new Map<string, SqlGateway>();
+  /** The gateway by which people reach the managers' shard. */
+  #forOperators: SqlGateway | null = null;
 
   constructor(parts: GatewayParts, shards: ShardServices) {
     const { clock, directory, guardPath, state, system } = parts;
@@ -245,14 +247,23 @@ class Gateways {
   of(shard: string | null, url: string): SqlGateway {
     const name = shard ?? this.#ownerOfWatched(url);
     if (name === null) return this.#byTable;
+    if (name !== MANAGERS_SHARD) return this.ofService(name);
+    if (!this.#parts.system.state().shards.has(name)) throw noSuchShard(name);
+    const { acts, admission } = this.#parts;
+    // It has addresses for alerts, with passwords, and whoever changes them decides who hears of problems.
+    this.#forOperators ??= this.#open(
+      acts.notingWrites(this.#shards.of(name)),
+      (token, addressOf) => admission.authorize(token, addressOf, true),
+    );
+    return this.#forOperators;
+  }
+
+  /** For a service, which may be the managers themselves. Throws BAD_ARGUMENT if the shard does not exist. */
+  ofService(name: string): SqlGateway {
     const known = this.#named.get(name);
     if (known !== undefined) return known;
     if (!this.#parts.system.state().shards.has(name)) throw noSuchShard(name);
-    // It has addresses for alerts, with passwords, and whoever changes them decides who hears of problems.
-    const forOperators = name === databaseOfService(MANAGERS);
-    const gateway = this.#open(this.#shards.of(name), (token, addressOf) =>
-      this.#parts.admission.authorize(token, addressOf, forOperators),
-    );
+    const gateway = this.#open(this.#shards.of(name));
     this.#named.set(name, gateway);
     return gateway;
   }
@@ -261,6 +272,7 @@ class Gateways {
   systemChanged(): void {
     const { shards } = this.#parts.system.state();
     this.#byTable.forgetTokens();
+    this.#forOperators?.forgetTokens();
     for (const [name, gateway] of this.#named) {
       gateway.forgetTokens();
       if (name === SYSTEM || shards.has(name)) continue;
@@ -270,7 +282,8 @@ class Gateways {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#byTable, ...this.#named.values()].map((gateway) => gateway.close()));
+    const all = [this.#byTable, this.#forOperators, ...this.#named.values()];
+    await Promise.all(all.map((gateway) => gateway?.close()));
   }
 
   /** Requests for changes name their tables in the URL. */

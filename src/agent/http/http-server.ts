@@ -33,7 +33,7 @@ import {
   type SqlGateway,
   senderOf,
 } from "../../runtime/gateway/index.ts";
-import type { NewAct } from "./acts.ts";
+import { type NewAct, OWNER } from "./acts.ts";
 import { freePort, portError } from "./free-port.ts";
 import { pageResponse, wantsPage } from "./page.ts";
 import { boundedBody, errorResponse, jsonResponse, refusal, whileAllowed } from "./responses.ts";
@@ -273,7 +273,7 @@ export class HttpServer {
     const found = here.find(({ method }) => method === wanted);
     if (found === undefined) return noSuchRequest(request.method, path, here);
     const { body, forViewers, may, waitMs }: RequestRow = REQUESTS[found.name];
-    let asker = { who: "the owner of the machine", mode: "owner" };
+    let asker = { who: OWNER, mode: "owner" };
     const answer = async () => {
       const question = { ...found.words, ...(body && { body: await bodyOf(request, body) }) };
       const note = (refusal: string) => {

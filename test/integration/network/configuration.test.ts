@@ -85,9 +85,14 @@ test("the audit log tells who had the network do what, also what was refused", a
   const env = { MYCELIUM_TOKEN: token };
   const revoke = ["--at", `http://${host}:${port}`, "token", "revoke", "00ff00ff00ff00ff"];
   expect((await mycelium(revoke, { env })).status).not.toBe(0);
+  const write = ["sql", "--shard", "service_mycelium", "DELETE FROM configurations WHERE 0"];
+  expect((await mycelium([...revoke.slice(0, 2), ...write], { env })).status).toBe(0);
   await until("entry in the audit log", async () => {
     const log = await first.command("audit");
     expect(log).toMatch(new RegExp(`token ${id} from 127.0.0.1 .*00ff00ff00ff00ff.* refused`));
+    expect(log).toMatch(new RegExp(`token ${id} .*Change settings.*\\(configurations\\)`));
+    // The managers' own writes are nobody's acts.
+    expect(log).not.toContain("(acts)");
   });
 });
 
