@@ -28,7 +28,10 @@ const listCommand = command({
       client,
       `SELECT at_ms, node, what, why, is_over FROM events ORDER BY id DESC LIMIT ${EVENTS_SHOWN}`,
     );
-    const addresses = await askManagers(client, "SELECT url, problem FROM alert_addresses");
+    const addresses = await askManagers(
+      client,
+      "SELECT url, problem, told < (SELECT max(id) FROM events) FROM alert_addresses",
+    );
     const rows = events.rows
       .toReversed()
       .map(([atMs, node, what, why, isOver]) => [
@@ -37,11 +40,15 @@ const listCommand = command({
         isOver ? ink.green("over") : ink.red("began"),
         isOver ? String(what) : `${what}: ${why}`,
       ]);
-    const targets = addresses.rows.map(([url, problem]) => {
-      return { url: withoutPassword(String(url)), problem: problem ? String(problem) : null };
-    });
-    const sent = targets.map(({ problem, url }) =>
-      problem ? `Not sent to ${url}: ${problem}` : `Sent to ${url}`,
+    const targets = addresses.rows.map(([url, problem, isWaiting]) => ({
+      url: withoutPassword(String(url)),
+      problem: problem ? String(problem) : null,
+      isWaiting: Boolean(isWaiting),
+    }));
+    const sent = targets.map(({ isWaiting, problem, url }) =>
+      problem
+        ? `Not sent to ${url}: ${problem}`
+        : `${isWaiting ? "Not sent yet" : "Sent"} to ${url}`,
     );
     return {
       json: {

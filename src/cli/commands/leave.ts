@@ -86,7 +86,7 @@ export const leaveCommand = command({
     if (leftNodes(state).length > 0) {
       hints.push(
         "`mycelium leave --wipe` deletes all that is set aside here, as long as no new node is; later " +
-          `\`rm -r ${state}/left-*\` does.`,
+          `\`rm -r ${state}/left-* ${state}/*.left-*\` does.`,
       );
     }
     if (answer.wiped) return { json: answer, text, hints };
