@@ -744,7 +744,7 @@ is_own() {
   case ${name%.new} in
     node.key | joining.key | isolation.key | isolation.renewed | authority.key | https.pem | https.public) ;;
     genesis.cbor | grant.cbor | members.cbor | spores.cbor | system.state | system-[ab].state | replica.life | replica.forgotten) ;;
-    state.json | config.toml | network-settings.json | lock | lock-journal | guard.so) ;;
+    acts.cbor | state.json | config.toml | network-settings.json | lock | lock-journal | guard.so) ;;
     mycelium.log | mycelium.log.1 | mycelium.pid | mycelium.sock | last-backup | log-archived | log-part | update-attempt | votes) ;;
     log | files | copies | slots | update | left-[0-9a-f]*-[0-9]*) ;;
     # Each database is a directory. A file with such a name is a backup.

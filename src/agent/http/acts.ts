@@ -1,14 +1,16 @@
 /**
  * What people had this node do, for the network's audit log: every request of the request table that changes something, with who sent
- * it. The last ones are kept in memory until the managers have read them (`src/management/security.ts`), and all are in the node's log.
+ * it. The last ones are kept in memory until the managers have read them (`src/management/security.ts`), and in a file while the node
+ * is stopped. All are in the node's log.
  */
 
-import { asNodeId, type NodeId } from "../../base/index.ts";
+import { asNodeId, MyceliumError, type NodeId, unlessMalformed } from "../../base/index.ts";
 import { type Act, actsShape, REQUESTS, type RequestName } from "../../domain/api/index.ts";
 import { idOfSqlToken } from "../../domain/identity/index.ts";
 import { codec, integer, object } from "../../domain/wire/index.ts";
 import type { Answers, Component, SqlService } from "../../ports/index.ts";
 import type { Needs } from "../node-ports.ts";
+import { ACTS_FILE } from "../state/node-state.ts";
 
 const METHOD = "acts/after";
 const ASK_MS = 3_000;
@@ -33,16 +35,30 @@ export interface NewAct {
   readonly refusal: string;
 }
 
-type Parts = Needs<"clock" | "logger"> & Needs<"grant" | "members" | "transport">;
+type Parts = Needs<"clock" | "directory" | "logger"> & Needs<"grant" | "members" | "transport">;
 
 export class Acts implements Component {
   readonly name = "acts";
   readonly #parts: Parts;
   /** Their numbers only grow, also after a restart. */
-  readonly #acts: Act[] = [];
+  readonly #acts: Act[];
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    const saved = parts.directory.read(ACTS_FILE);
+    this.#acts = [...((saved && unlessMalformed(() => answerCodec.decode(saved).acts)) ?? [])];
+  }
+
+  /** Some acts restart the node before the managers can read them, as a change of its settings does. */
+  stop(): void {
+    if (this.#acts.length === 0) return;
+    const { directory, logger } = this.#parts;
+    try {
+      directory.write(ACTS_FILE, answerCodec.encode({ acts: this.#acts }));
+    } catch (error) {
+      if (!(error instanceof MyceliumError)) throw error;
+      logger.warn("the last acts may be missing in the audit log", { reason: error.message });
+    }
   }
 
   readonly requests: Answers = {

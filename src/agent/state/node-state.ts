@@ -42,6 +42,9 @@ export const REPLICA_FILE = "replica.life";
 /** Exists while this node must not continue as the same replica, and says why. */
 export const FORGOTTEN_FILE = "replica.forgotten";
 
+/** What people had this node do before it stopped, for the audit log. */
+export const ACTS_FILE = "acts.cbor";
+
 /** All files of a node, which `leave --wipe` and a failed first start remove. */
 export const NODE_FILES = [
   NODE_KEY_FILE,
@@ -57,6 +60,7 @@ export const NODE_FILES = [
   AUTHORITY_FILE,
   CERTIFICATE_FILE,
   PUBLIC_CERTIFICATE_FILE,
+  ACTS_FILE,
   "spores.cbor",
   "log",
   "files",

@@ -91,6 +91,8 @@ test("the audit log tells who had the network do what, also what was refused", a
     const log = await first.command("audit");
     expect(log).toMatch(new RegExp(`token ${id} from 127.0.0.1 .*00ff00ff00ff00ff.* refused`));
     expect(log).toMatch(new RegExp(`token ${id} .*Change settings.*\\(configurations\\)`));
+    // Also the earlier changes, after which the nodes started again.
+    expect(log).toMatch(/the owner of the machine .*Change settings/);
     // The managers' own writes are nobody's acts.
     expect(log).not.toContain("(acts)");
   });
