@@ -14,8 +14,15 @@ import {
   Rounds,
   utf8,
 } from "../../base/index.ts";
-import { localSocketPath, openApi, type Status, statusShape } from "../../domain/api/index.ts";
-import { isOfService } from "../../domain/system/index.ts";
+import {
+  localSocketPath,
+  openApi,
+  REQUESTS,
+  type RequestName,
+  type Status,
+  statusShape,
+} from "../../domain/api/index.ts";
+import { databaseOfService, isOfService, MANAGERS } from "../../domain/system/index.ts";
 import { codec } from "../../domain/wire/index.ts";
 import type { Answers, Component, SqlService } from "../../ports/index.ts";
 import { type Authorize, queryOf, SqlGateway } from "../../runtime/gateway/index.ts";
@@ -39,11 +46,14 @@ const ASK_MS = 3_000;
 const TOLD_MS = 100;
 /** Enough for 10,000 nodes. A miner could fill the memory of those who watch the network. */
 const ANSWER_SIZE_BYTES_MAX = 4 * 1_048_576;
+/** Free space that the log needs to record a change of the network. */
+const RECORD_ROOM_BYTES = 64 * 1_024;
+const MANAGERS_SHARD = databaseOfService(MANAGERS);
 const statusCodec = codec(statusShape, "a node's status");
 
 type Parts = GatewayParts &
   Needs<"end" | "openHttp" | "members" | "node" | "place" | "readiness" | "renderMetrics"> &
-  Needs<"grant" | "settings" | "shards" | "transport"> & { readonly acts: Acts };
+  Needs<"grant" | "raft" | "settings" | "shards" | "transport">;
 
 export class Api implements Component {
   readonly name = "api";
@@ -66,7 +76,10 @@ export class Api implements Component {
       settled: () => members.settled(),
       assertMay: (...asked) => admission.assertMay(...asked),
       acted: (act) => acts.note(act),
-      ask: (...asked) => node.ask(...asked),
+      ask: (name, ...asked) => {
+        this.#assertCanRecord(name);
+        return node.ask(name, ...asked);
+      },
       serve: (...request) =>
         node.part(PublicCertificate)?.proof(request[0].url) ??
         node.part(Services)?.answer(...request) ??
@@ -111,6 +124,21 @@ export class Api implements Component {
       return this.#told;
     },
   };
+
+  /**
+   * Throws DISK_FULL for an operator's change if the log cannot take it. Else it would wait for room, and take effect long after its
+   * sender has given up. The reserve may be used, so that a token can be revoked or a shard dropped while SQL is refused already.
+   */
+  #assertCanRecord(name: RequestName): void {
+    if (name.startsWith("GET ") || REQUESTS[name].may !== "operator") return;
+    const { directory, raft } = this.#parts;
+    if (!raft.consensus.diskIsFull && directory.freeBytes() >= RECORD_ROOM_BYTES) return;
+    throw new MyceliumError(
+      "DISK_FULL",
+      `Cannot change the network from this node: the disk of ${directory.path} is full; nothing was changed; free some space, or ` +
+        "do it on another node",
+    );
+  }
 
   async #metricsOf(other: NodeId): Promise<string> {
     if (other === this.#parts.grant.member) return this.#metrics();
@@ -165,9 +193,9 @@ export class Api implements Component {
     this.#gateways.systemChanged();
   }
 
-  /** SQL on one shard. Throws BAD_ARGUMENT if it does not exist. */
+  /** SQL on one shard, for a service. Throws BAD_ARGUMENT if it does not exist. */
   sqlOf(shard: string): SqlGateway {
-    return this.#gateways.of(shard, "");
+    return this.#gateways.ofService(shard);
   }
 
   #ready(): Response {
@@ -192,7 +220,7 @@ export class Api implements Component {
 type GatewayParts = Needs<
   "clock" | "directory" | "guardPath" | "logger" | "metrics" | "process" | "secretBytes"
 > &
-  Needs<"admission" | "config" | "state" | "system">;
+  Needs<"admission" | "config" | "state" | "system"> & { readonly acts: Acts };
 
 /** Finds the SQL gateway for a request: for users' data by table or shard name, or for the network's own data. */
 class Gateways {
@@ -201,6 +229,8 @@ class Gateways {
   readonly #byTable: SqlGateway;
   /** Gateways for shards that clients have named. */
   readonly #named = new Map<string, SqlGateway>();
+  /** The gateway by which people reach the managers' shard. */
+  #forOperators: SqlGateway | null = null;
 
   constructor(parts: GatewayParts, shards: ShardServices) {
     const { clock, directory, guardPath, state, system } = parts;
@@ -217,10 +247,23 @@ class Gateways {
   of(shard: string | null, url: string): SqlGateway {
     const name = shard ?? this.#ownerOfWatched(url);
     if (name === null) return this.#byTable;
+    if (name !== MANAGERS_SHARD) return this.ofService(name);
+    if (!this.#parts.system.state().shards.has(name)) throw noSuchShard(name);
+    const { acts, admission } = this.#parts;
+    // It has addresses for alerts, with passwords, and whoever changes them decides who hears of problems.
+    this.#forOperators ??= this.#open(
+      acts.notingWrites(this.#shards.of(name)),
+      (token, addressOf) => admission.authorize(token, addressOf, true),
+    );
+    return this.#forOperators;
+  }
+
+  /** For a service, which may be the managers themselves. Throws BAD_ARGUMENT if the shard does not exist. */
+  ofService(name: string): SqlGateway {
     const known = this.#named.get(name);
     if (known !== undefined) return known;
     if (!this.#parts.system.state().shards.has(name)) throw noSuchShard(name);
-    // Services keep their secrets there, and the managers the addresses for alerts, with passwords.
+    // Services keep their secrets there.
     const forOperators = isOfService(name);
     const gateway = this.#open(this.#shards.of(name), (token, addressOf) =>
       this.#parts.admission.authorize(token, addressOf, forOperators),
@@ -233,6 +276,7 @@ class Gateways {
   systemChanged(): void {
     const { shards } = this.#parts.system.state();
     this.#byTable.forgetTokens();
+    this.#forOperators?.forgetTokens();
     for (const [name, gateway] of this.#named) {
       gateway.forgetTokens();
       if (name === SYSTEM || shards.has(name)) continue;
@@ -242,7 +286,8 @@ class Gateways {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#byTable, ...this.#named.values()].map((gateway) => gateway.close()));
+    const all = [this.#byTable, this.#forOperators, ...this.#named.values()];
+    await Promise.all(all.map((gateway) => gateway?.close()));
   }
 
   /** Requests for changes name their tables in the URL. */

@@ -32,7 +32,7 @@ import {
   type SqlGateway,
   senderOf,
 } from "../../runtime/gateway/index.ts";
-import type { NewAct } from "./acts.ts";
+import { type NewAct, OWNER } from "./acts.ts";
 import { freePort, portError } from "./free-port.ts";
 import { pageResponse, wantsPage } from "./page.ts";
 import { bodyOf, errorResponse, jsonResponse, refusal, whileAllowed } from "./responses.ts";
@@ -292,7 +292,7 @@ export class HttpServer {
       const question = { ...found.words, ...sent };
       const note = (refusal: string) => {
         if (wanted === "GET" || may === "anyone") return;
-        const by = asker === undefined ? "the owner of the machine" : `token ${asker.id}`;
+        const by = asker === undefined ? OWNER : `token ${asker.id}`;
         const from = { by, address: address?.() ?? "" };
         this.#handlers.acted({
           ...found,
