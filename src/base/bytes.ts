@@ -1,6 +1,5 @@
 /** Byte strings: comparison, the text forms used on the wire and in files, and reading a body up to a limit. */
 
-import { base58btc } from "multiformats/bases/base58";
 import { MyceliumError } from "./errors.ts";
 
 const textEncoder = new TextEncoder();
@@ -160,23 +159,4 @@ export async function readAtMost(
   };
   if (Number(headers.get("content-length")) > sizeBytesMax) admit(sizeBytesMax + 1);
   return readPieces(body, admit);
-}
-
-// libp2p writes PeerIds in base58 with Bitcoin's alphabet (base58btc).
-
-/** Longer input is no key or address; the cost of decoding grows with the square of the length. */
-const BASE58_LENGTH_MAX = 128;
-
-export function toBase58(bytes: Uint8Array): string {
-  return base58btc.baseEncode(bytes);
-}
-
-/** Null on a letter outside the alphabet or a text over 128 letters. */
-export function fromBase58(text: string): Uint8Array | null {
-  if (text.length > BASE58_LENGTH_MAX) return null;
-  try {
-    return base58btc.baseDecode(text);
-  } catch {
-    return null;
-  }
 }

@@ -1,10 +1,10 @@
+export { fromBase58, toBase58 } from "./base58.ts";
 export {
   compareBytes,
   concatBytes,
   EMPTY_BYTES,
   equalBytes,
   freeBytes,
-  fromBase58,
   fromBase64Url,
   fromHex,
   fromUtf8,
@@ -13,7 +13,6 @@ export {
   readPieces,
   sha256,
   sha256Hex,
-  toBase58,
   toBase64Url,
   toHex,
   Utf8Text,
