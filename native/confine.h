@@ -31,9 +31,13 @@
 
 /* Bun sends 256 requests at once. Each socket can hold 0.2 MB that is not in the process's memory. */
 #define CONFINED_FILES_MAX 320
+/* The thread of each service in a shared process needs two more. */
+#define SHARED_FILES_MAX 640
+/* Known to src/adapters/services/shared-process.ts. */
+#define ALLOWANCE_STREAM 5
 /* On a busy machine the database gets three times as much of a processor. With 10 (nine times) services hardly answer. */
 #define LESS_URGENT 5
-/* Known to src/adapters/services/service-process.ts, as is EXIT_OUT_OF_MEMORY. */
+/* Known to src/adapters/services/confined-process.ts, as is EXIT_OUT_OF_MEMORY. */
 #define EXIT_UNCONFINED 82
 /* As quickly as memory can be filled. */
 #define FILLED_BYTES_PER_NS 2
@@ -184,16 +188,24 @@ static void takeOneProcessor(void) {
 }
 
 static int64_t confinedBytes;
+/* Whether several services run in this process. */
+static int isShared;
 
 /*
 ** Ends the process when it has too much memory. Time is that in which the process ran: without that it needs no more memory, and
-** an idle service does not wake up for this.
+** an idle service does not wake up for this. A shared process is told its limit by the agent, and stops instead of ending, so that
+** the agent can see which thread has taken the memory.
 */
 static void *watchMemory(void *given) {
   int statm = (int)(intptr_t)given;
   for (;;) {
+    while (isShared && recv(ALLOWANCE_STREAM, &confinedBytes, sizeof confinedBytes, MSG_DONTWAIT) > 0);
     int64_t left = confinedBytes - processMemory(statm);
-    if (left < 0) _exit(EXIT_OUT_OF_MEMORY);
+    if (left < 0) {
+      if (!isShared || send(ALLOWANCE_STREAM, "?", 1, MSG_DONTWAIT | MSG_NOSIGNAL) < 0) _exit(EXIT_OUT_OF_MEMORY);
+      raise(SIGSTOP);
+      continue;
+    }
     int64_t ns = left / FILLED_BYTES_PER_NS;
     struct timespec pause = {0, ns > MEMORY_TICK_MAX_NS ? MEMORY_TICK_MAX_NS : ns};
     clock_nanosleep(CLOCK_PROCESS_CPUTIME_ID, 0, &pause, 0);
@@ -201,7 +213,8 @@ static void *watchMemory(void *given) {
 }
 
 static void limitResources(void) {
-  struct rlimit none = {0, 0}, files = {CONFINED_FILES_MAX, CONFINED_FILES_MAX}, threads;
+  rlim_t fileCount = isShared ? SHARED_FILES_MAX : CONFINED_FILES_MAX;
+  struct rlimit none = {0, 0}, files = {fileCount, fileCount}, threads;
   setrlimit(RLIMIT_CORE, &none);
   setrlimit(RLIMIT_NOFILE, &files);
   /* Nor pages that a socket sends without copying them. */
@@ -225,6 +238,7 @@ __attribute__((constructor)) static void confine(void) {
   if (!wanted) return;
   int hasLandlock = landlockVersion() > 0, statm = open(OWN_PROCESS "/statm", O_RDONLY | O_CLOEXEC);
   confinedBytes = strtoll(wanted, &paths, 10);
+  isShared = getenv("MYCELIUM_SHARED") != 0;
   limitResources();
   if (statm < 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) || (hasLandlock && !confineFiles(paths)) || !becomeSomebodyElse() ||
       prctl(PR_SET_PDEATHSIG, SIGKILL) || !catchCalls() || (!hasLandlock && !confinePaths()) || !confineCalls() ||
@@ -232,5 +246,6 @@ __attribute__((constructor)) static void confine(void) {
     _exit(EXIT_UNCONFINED);
   }
   unsetenv("MYCELIUM_CONFINE");
+  unsetenv("MYCELIUM_SHARED");
   unsetenv("LD_PRELOAD");
 }

@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <ucontext.h>
 
-/* Known to src/adapters/services/service-process.ts. */
+/* Known to src/adapters/services/confined-process.ts. */
 #define CONNECTOR_STREAM 4
 
 typedef union {

@@ -2,6 +2,7 @@
 
 import { formatSizeBytes } from "../base/index.ts";
 import type { Answer } from "../domain/api/index.ts";
+import { togetherOf } from "../domain/system/index.ts";
 import { type Child, type Drawn, h } from "./dom.ts";
 import {
   ago,
@@ -90,11 +91,20 @@ function card(service: Service, page: Page): Drawn {
       ["Runs on", places],
       ["Wanted on", instances === null ? "every node" : count(instances, "node")],
       ["Memory", `${formatSizeBytes(usedBytes)} of ${formatSizeBytes(memoryBytes)}`],
+      ["Process", processOf(service, page)],
       ["Deployed", `${ago(service.deployedAtMs)} on ${nameOf(service.deployer, page.network)}`],
     ),
     h("div", { class: "actions" }, actions(service, page)),
     open?.name === name && log(open.lines, name, page),
   );
+}
+
+function processOf({ nodes, settings }: Service, { network }: Page): string {
+  const together = togetherOf(settings);
+  if (together === "") return "its own";
+  const alone = nodes.filter(({ isShared, serving }) => serving !== null && !isShared);
+  const places = alone.map(({ node }) => nameOf(node, network)).join(", ");
+  return `shares ${together}${places === "" ? "" : `, but alone on ${places}`}`;
 }
 
 function actions({ canRevert, isStopped, name: service }: Service, page: Page): readonly Child[] {

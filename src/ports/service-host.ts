@@ -1,4 +1,4 @@
-/** Runs services on this machine, each in a confined process of its own (`adapters/services`). */
+/** Runs services on this machine, in confined processes (`adapters/services`). */
 
 import type { AskHttp, NodeId } from "../base/index.ts";
 
@@ -13,6 +13,8 @@ export interface ServiceProgram {
   readonly code: Uint8Array;
   /** The process ends when it needs more. */
   readonly memoryBytes: number;
+  /** Services with the same word here share a process; empty for a process of its own. */
+  readonly together: string;
   /** For the program, besides its name. */
   readonly node: NodeId;
   readonly settings: Readonly<Record<string, string>>;
@@ -28,6 +30,7 @@ export interface ServiceBacking {
   readonly readBody: AskHttp;
 }
 
+/** A process, or a service's thread in a shared one. */
 export interface ServiceProcess {
   /** Unique among the processes of this machine. The ids of its unfinished answers begin with it and a dot. */
   readonly id: string;
@@ -37,6 +40,10 @@ export interface ServiceProcess {
   readonly ended: Promise<string>;
   /** Whether something other than its agent has killed it: most likely the kernel, because the machine had no memory left. */
   readonly wasKilled: boolean;
+  /** Whether it is a thread in a shared process. */
+  readonly isShared: boolean;
+  /** Whether it has ended with the shared process, or on suspicion. That is no failure of its version: a suspect starts alone next. */
+  readonly isExcused: boolean;
   /** Rejects with CLOSED if the process ended before it answered. `tell` sends a message of another instance. */
   readonly ask: AskService;
   /** Anonymous memory; 0 once it has ended. */

@@ -35,6 +35,7 @@ export class MemoryServices implements ServiceHost {
     const answer = withHead({ status: 200, headers: [], rest: "" }, code);
     return {
       ...{ id: String(++this.#lastId), ready, ended: ended.promise, wasKilled: false },
+      ...{ isShared: false, isExcused: false },
       ask: () => this.#after(1).then(() => answer),
       memoryBytes: () => 1,
       stop: async () => ended.resolve("it was stopped"),

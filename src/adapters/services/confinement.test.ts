@@ -51,7 +51,7 @@ await buildGuard(guard);
 const host = new ConfinedServices(guard);
 afterAll(() => rmSync(directory, { recursive: true }));
 const PROGRAM = {
-  ...{ name: "test", memoryBytes: 67_108_864, settings: {} },
+  ...{ name: "test", memoryBytes: 67_108_864, settings: {}, together: "" },
   node: asNodeId("12D3KooWFHoQ4ZjssjfVMFzic8S6YGeihhinAVwioSMkme4NUj5r"),
 };
 const BACKING = {

@@ -57,11 +57,12 @@ export interface Start {
 
 export function environmentOf(
   { node, settings }: Start,
+  processId: string,
   fetchNode: FetchNode,
   upgradeWebSocket: Environment["upgradeWebSocket"],
 ): Environment & { readonly ask: AskNode; readonly peers: Peers } {
   const sql = sqlClient(fetchNode);
-  const self = `${node}.${process.pid}`;
+  const self = `${node}.${processId}`;
   const instances = async () =>
     (await (await fetchNode(new Request(`${NODE}/instances`))).json()) as readonly string[];
   return {

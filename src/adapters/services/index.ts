@@ -1,2 +1,3 @@
 export { runService } from "./service-main.ts";
 export { ConfinedServices } from "./service-process.ts";
+export { runServices } from "./shared-main.ts";

@@ -4,17 +4,13 @@
  */
 
 import { type AskHttp, EMPTY_BYTES, fromUtf8, splitHead } from "../../base/index.ts";
+import { serveAgent } from "./agent-stream.ts";
 import { type Environment, environmentOf, type Start } from "./environment.ts";
 import { HttpAnswers } from "./http-answers.ts";
-import { Pipe } from "./pipe.ts";
 import { ServiceSocket } from "./service-socket.ts";
 
-/** The stream to the agent: a file descriptor. */
-export const AGENT_STREAM = 3;
 /** Exit status when the module's run() has thrown an error. */
 export const STATUS_RUN_FAILED = 83;
-/** Garbage is collected when so much has passed: on its own Bun lets large files fill the service's memory first. */
-const COLLECT_EVERY_BYTES = 4 * 1_048_576;
 /** Status of a closed WebSocket (registered with IANA). */
 const RESTARTING = 1012;
 /** Time that run() has to end when its signal is aborted. */
@@ -55,7 +51,9 @@ async function load(name: string, program: Uint8Array): Promise<Service | undefi
 
 type LoadManagers = () => Promise<NonNullable<Service["run"]>>;
 
-class ServiceMain {
+/** One service. In a shared process it has a thread of its own, and all that ends "the process" here ends only that. */
+export class ServiceMain {
+  readonly #id: string;
   readonly #answers: HttpAnswers;
   readonly #stopping = new AbortController();
   /** What clients send who asked for a WebSocket. */
@@ -73,11 +71,13 @@ class ServiceMain {
 
   readonly #managers: LoadManagers;
 
-  /** `ask` asks the agent. */
-  constructor(ask: AskHttp, managers: LoadManagers) {
+  /** `id`: that of its `ServiceProcess`. `ask` asks the agent. */
+  constructor(id: string, ask: AskHttp, managers: LoadManagers) {
+    globalThis.Response = TYPED_RESPONSE;
+    this.#id = id;
     this.#managers = managers;
     this.#answers = new HttpAnswers(
-      String(process.pid),
+      id,
       (request, received) => {
         if (received !== null) this.#received.set(request, received);
         return this.#fetch(request);
@@ -130,6 +130,7 @@ class ServiceMain {
     this.#service = service;
     this.#environment = environmentOf(
       start,
+      this.#id,
       (request) => this.#answers.fetch(request),
       (request) => this.#upgrade(request),
     );
@@ -180,7 +181,7 @@ class ServiceMain {
 }
 
 /** Without the lines of code around it, which Bun would print, and without this executable's functions. */
-function traceOf(error: unknown): unknown {
+export function traceOf(error: unknown): unknown {
   return error instanceof Error ? error.stack?.replace(/\n.*\/\$bunfs\/.*/g, "") : error;
 }
 
@@ -195,50 +196,11 @@ const TYPED_RESPONSE = new Proxy(Response, {
   },
 });
 
-/** Ends the process when the agent has closed the stream. `managers`: the program of the network's own managers. */
-export async function runService(managers: LoadManagers): Promise<void> {
-  globalThis.Response = TYPED_RESPONSE;
-  const main = new ServiceMain((what, said) => pipe.ask(what, said), managers);
-  process.on("SIGTERM", () => main.stop());
-  // Ctrl-C reaches all processes of a terminal, but the agent ends its services itself.
-  process.on("SIGINT", () => {});
-  const closed = Promise.withResolvers<void>();
-  let passedBytes = 0;
-  const count = ({ length }: Uint8Array) => {
-    passedBytes += length;
-    if (passedBytes < COLLECT_EVERY_BYTES) return;
-    passedBytes = 0;
-    Bun.gc(true);
-  };
-  /** PERF: not joined, because many answers at once would be copied again with each one. */
-  const unsent: Uint8Array[] = [];
-  const pipe = new Pipe((bytes) => {
-    count(bytes);
-    if (unsent.push(bytes) === 1) send();
-  }, main.serve);
-  const send = () => {
-    for (let [next] = unsent; next !== undefined; [next] = unsent) {
-      const sentBytes = Math.max(0, socket.write(next));
-      if (sentBytes < next.length) {
-        unsent[0] = next.subarray(sentBytes);
-        return;
-      }
-      unsent.shift();
-    }
-  };
-  // Missing among the overloads in Bun's types.
-  const options: Bun.FdSocketOptions = {
-    fd: AGENT_STREAM,
-    socket: {
-      data: (_, piece) => {
-        count(piece);
-        pipe.receive(new Uint8Array(piece));
-      },
-      drain: send,
-      close: () => closed.resolve(),
-    },
-  };
-  const socket = await Bun.connect(options as unknown as Bun.UnixSocketOptions);
-  await closed.promise;
-  process.exit(0);
+/** The process of a single service. `managers`: the program of the network's own managers. */
+export function runService(managers: LoadManagers): Promise<void> {
+  return serveAgent((ask) => {
+    const main = new ServiceMain(String(process.pid), ask, managers);
+    process.on("SIGTERM", () => main.stop());
+    return main.serve;
+  });
 }

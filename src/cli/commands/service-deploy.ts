@@ -14,7 +14,13 @@ import {
 } from "../../base/index.ts";
 import type { LocalClient } from "../../client/index.ts";
 import type { Answer, Status } from "../../domain/api/index.ts";
-import { SERVICE_NAME, SERVICE_ROUTE } from "../../domain/system/index.ts";
+import {
+  SERVICE_NAME,
+  SERVICE_ROUTE,
+  TOGETHER,
+  togetherLine,
+  togetherOf,
+} from "../../domain/system/index.ts";
 import { badArgument } from "../arguments.ts";
 import { type Bundle, bundleModule } from "../bundle-module.ts";
 import { command, EXIT, STATE_ARG } from "../command.ts";
@@ -63,6 +69,13 @@ const HOW_ARGS = {
     valueHint: "NAME=VALUE...",
     description: "a setting for the program, which finds it in `env.settings`",
   },
+  together: {
+    type: "string",
+    valueHint: "NAME",
+    description:
+      "share one process with all services that have this NAME: less memory, but no protection from each other",
+  },
+  alone: { type: "boolean", description: "have a process of its own again (default)" },
 } as const;
 
 interface How {
@@ -70,6 +83,8 @@ interface How {
   readonly memory?: string | undefined;
   readonly route?: string | undefined;
   readonly set?: string | undefined;
+  readonly together?: string | undefined;
+  readonly alone?: boolean | undefined;
 }
 
 export const deployCommand = command({
@@ -81,6 +96,7 @@ export const deployCommand = command({
     "mycelium service deploy shop --route /buy   the directory's package.json names the module",
     "mycelium service deploy shop --route shop.example.org   all that asks a node by this name",
     "mycelium service deploy web.ts --instances each --memory 128M --set MAIL=me@example.com",
+    "mycelium service deploy clock.ts --together home   one process for all that are deployed so",
   ],
   args: {
     ...SOURCE_ARG,
@@ -115,7 +131,7 @@ function urlOf({ route }: Service, { listen }: Status, { remote }: Terminal): st
 /** Options that are not given keep their values from the version before. Throws if the version does not answer anywhere; a new service is then removed. */
 async function deploy(
   { code, name }: Bundle,
-  { instances, memory, route, set }: How,
+  { instances, memory, route, set, ...sharing }: How,
   client: LocalClient,
   state: string,
 ): Promise<Service> {
@@ -133,7 +149,7 @@ async function deploy(
   const { services } = await client.ask("GET /v1/services");
   const before = services.find((one) => one.name === name);
   const memoryBytes = given.memory ?? before?.memoryBytes ?? bytesOf(MEMORY_DEFAULT);
-  const settings = { ...before?.settings, ...given.set };
+  const settings = withSharing({ ...before?.settings, ...given.set }, sharing);
   const held = { copies: COPIES, holder: `service-${name}`, name: `${name}.js` };
   const { file } = await giveFile(client, state, asVersion(code, { memoryBytes, settings }), held);
   const asked = client.ask("POST /v1/services", {
@@ -176,7 +192,19 @@ function asVersion(
   { memoryBytes, settings }: Pick<Service, "memoryBytes" | "settings">,
 ): Uint8Array<ArrayBuffer> {
   const how = JSON.stringify([memoryBytes, Object.entries(settings).sort()]);
-  return new Uint8Array(concatBytes(code, utf8(`// ${sha256Hex(how)}\n`)));
+  const comments = `// ${sha256Hex(how)}\n${togetherLine(togetherOf(settings))}`;
+  return new Uint8Array(concatBytes(code, utf8(comments)));
+}
+
+/** Throws BAD_ARGUMENT. */
+function withSharing(settings: Service["settings"], { alone, together }: How): Service["settings"] {
+  const { [TOGETHER]: _, ...others } = settings;
+  if (together === undefined) return alone === true ? others : settings;
+  if (alone === true) throw badArgument("Cannot run it both --together and --alone; choose one");
+  if (SERVICE_NAME.test(together)) return { ...others, [TOGETHER]: together };
+  throw badArgument(
+    `Cannot call a shared process "${together}": needed at most 22 small letters, digits and -, a letter first`,
+  );
 }
 
 /** What a service printed until it first ended. */

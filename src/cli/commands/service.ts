@@ -3,6 +3,7 @@
 import { calledNode, formatSizeBytes } from "../../base/index.ts";
 import type { LocalClient } from "../../client/index.ts";
 import { REQUESTS, type Status } from "../../domain/api/index.ts";
+import { togetherOf } from "../../domain/system/index.ts";
 import { command, commandGroup, EXIT, STATE_ARG } from "../command.ts";
 import { alignRows } from "../terminal.ts";
 import {
@@ -40,15 +41,25 @@ const listCommand = command({
         service.route,
         running.map(({ node }) => called(node, status)).join(" "),
         `${formatSizeBytes(memoryBytes)} of ${formatSizeBytes(service.memoryBytes)}`,
+        processOf(service, status),
         noteOf(service),
       ];
     });
     return {
       json: services,
-      text: alignRows([["NAME", "ROUTE", "RUNS ON", "MEMORY", ""], ...rows]),
+      text: alignRows([["NAME", "ROUTE", "RUNS ON", "MEMORY", "PROCESS", ""], ...rows]),
     };
   },
 });
+
+/** A node runs it alone in spite of `--together` if it may have ended the shared process there, or if the node's release is older. */
+function processOf({ nodes, settings }: Service, status: Status): string {
+  const together = togetherOf(settings);
+  if (together === "") return "its own";
+  const alone = nodes.filter(({ isShared, serving }) => serving !== null && !isShared);
+  const places = alone.map(({ node }) => called(node, status)).join(" ");
+  return `shares ${together}${places === "" ? "" : `, but alone on ${places}`}`;
+}
 
 function noteOf({ fault, isStopped, nodes }: Service): string {
   if (isStopped) return "(stopped)";

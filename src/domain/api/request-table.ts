@@ -7,7 +7,7 @@
 import { digestShape, fileNameShape, holderShape } from "../chunks/index.ts";
 import { assignedSettingsShape, MASK } from "../config/index.ts";
 import { nodeClassShape, sqlTokenModeShape } from "../identity/index.ts";
-import { DRAIN_MS_MAX, serviceFields } from "../system/index.ts";
+import { DRAIN_MS_MAX, serviceFields, TOGETHER } from "../system/index.ts";
 import { rolloutFactsShape, rolloutTaskShape } from "../update/index.ts";
 import {
   added,
@@ -156,7 +156,9 @@ const authorityShape = object({ certificate: text(8_192), sha256: digestShape })
 
 /** Settings of services can be passwords. */
 function masked(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-  return Object.fromEntries(Object.keys(settings).map((name) => [name, MASK]));
+  return Object.fromEntries(
+    Object.entries(settings).map(([name, value]) => [name, name === TOGETHER ? value : MASK]),
+  );
 }
 
 const name = text(64);
@@ -180,6 +182,10 @@ const serviceShape = object({
       failures: integer(),
       reason: text(1_000),
       memoryBytes: integer(),
+      /** The id of the process that answers; in a shared one also a hyphen and the number of its thread. */
+      process: added(text(32), ""),
+      /** Whether it answers in a process that it shares with other services. */
+      isShared: added(flag, false),
     }),
     NODES_MAX,
   ),
@@ -543,7 +549,7 @@ export const REQUESTS = {
   "POST /v1/services": {
     may: "operator",
     help: "Run a program as a service, or a new version of one; answers once it runs or fails",
-    /** `file`: its module, which is held for `service-NAME`. */
+    /** `file`: its module, which is held for `service-NAME`. With the setting `mycelium.together` it ends with `togetherLine`. */
     body: object({ name, ...serviceFields }),
     answer: serviceShape,
     waitMs: LEAVE_MS,

@@ -52,6 +52,9 @@ export {
   MANAGERS,
   PAGE_PATH,
   SERVICES_HOLDER,
+  TOGETHER,
+  togetherLine,
+  togetherOf,
 } from "./service-rules.ts";
 export { holds, leastLoaded, nameOfGroup, nameOfShard } from "./shard-rules.ts";
 export {

@@ -36,6 +36,22 @@ export function isReservedPath(path: string): boolean {
 /** The name under which the network runs its managers (`src/management`), like a service without a record. */
 export const MANAGERS = "mycelium";
 
+/**
+ * The setting that has services with the same value share a process. As a setting it needs no new field in commands and records:
+ * older releases keep it like any other, and run the service alone.
+ */
+export const TOGETHER = "mycelium.together";
+
+/** The name of the process that a service shares; empty if it has its own. */
+export function togetherOf(settings: ServiceRecord["settings"]): string {
+  return settings[TOGETHER] ?? "";
+}
+
+/** How a program ends that may share this process. So the signature of the program also says with whom it runs. */
+export function togetherLine(together: string): string {
+  return together === "" ? "" : `// together: ${together}\n`;
+}
+
 /** The shard with a service's tables. */
 export function databaseOfService(service: string): string {
   return `service_${service.replaceAll("-", "_")}`;

@@ -16,7 +16,7 @@ import {
   utf8,
   withHead,
 } from "../../base/index.ts";
-import type { ServiceRecord } from "../../domain/system/index.ts";
+import { type ServiceRecord, togetherOf } from "../../domain/system/index.ts";
 import type {
   AskService,
   Clock,
@@ -103,6 +103,7 @@ export class Instance {
       wanted: this.#wanted?.file ?? null,
       serving: this.#serving?.version.file ?? null,
       process: this.#serving?.child.id ?? "",
+      isShared: this.#serving?.child.isShared ?? false,
       failures: this.#failures,
       reason: this.#reason.slice(0, REASON_LENGTH_MAX),
       wasKilled: this.#wasKilled,
@@ -182,7 +183,7 @@ export class Instance {
     try {
       const code = await load(file);
       child = serviceHost.start(
-        { ...program, code },
+        { ...program, code, together: togetherOf(settings) },
         { fetch, readBody, onLine: (line) => this.#print(line) },
       );
       this.#processes.add(child);
@@ -191,7 +192,7 @@ export class Instance {
     } catch (error) {
       if (error instanceof InvariantError) throw error;
       if (child !== null) this.#retire(child);
-      if (isSame(version, this.#wanted)) this.#failed(reasonOf(error), child?.wasKilled);
+      if (isSame(version, this.#wanted)) this.#failed(reasonOf(error), child);
       return;
     }
     const running = { version, child, sinceMs: clock.monotonicMs(), hasAnswered: false };
@@ -250,16 +251,17 @@ export class Instance {
     this.#serving = null;
     const ranMs = this.#parts.clock.monotonicMs() - running.sinceMs;
     if (running.hasAnswered || ranMs >= STEADY_MS) this.#failures = 0;
-    this.#failed(reason, running.child.wasKilled);
+    this.#failed(reason, running.child);
   }
 
   /** Of a message of several lines the first says enough; the service has printed the others. */
-  #failed(message: string, wasKilled = false): void {
+  #failed(message: string, child: ServiceProcess | null): void {
     const [reason = ""] = message.split("\n", 1);
     const { clock, logger, onChange } = this.#parts;
-    const delayMs = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** this.#failures++);
+    const delayMs = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** this.#failures);
+    if (child?.isExcused !== true) this.#failures++;
     this.#reason = reason;
-    this.#wasKilled = wasKilled;
+    this.#wasKilled = child?.wasKilled ?? false;
     this.#print(`mycelium: ${reason}`);
     logger.warn("a service failed, will retry", { service: this.#name, reason, delayMs });
     this.#retry?.cancel();

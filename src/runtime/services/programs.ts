@@ -1,8 +1,14 @@
 /** The programs of services: files of the network, signed by the validator that deployed them (`domain/system/program-proof.ts`). */
 
-import { MyceliumError } from "../../base/index.ts";
+import { equalBytes, MyceliumError, utf8 } from "../../base/index.ts";
 import type { Network, NodeKey } from "../../domain/identity/index.ts";
-import { programProblem, proveProgram, type Said } from "../../domain/system/index.ts";
+import {
+  programProblem,
+  proveProgram,
+  type Said,
+  togetherLine,
+  togetherOf,
+} from "../../domain/system/index.ts";
 import type { SystemService } from "../../ports/index.ts";
 
 export interface ProgramParts {
@@ -32,7 +38,7 @@ export class Programs {
     await system.ask("deployService", { ...said, proof });
   }
 
-  /** Throws FORBIDDEN if no validator has signed this program of the service. */
+  /** Throws FORBIDDEN if no validator has signed this program of the service, or not for the process that it is to share. */
   async load(service: string, file: string): Promise<Uint8Array> {
     const { node, state, system } = this.#parts;
     const record = system.state().services.get(service);
@@ -46,7 +52,12 @@ export class Programs {
           )
         : "another version has replaced it";
     if (problem !== null) throw new MyceliumError("FORBIDDEN", `Cannot run it: ${problem}`);
-    return (await node.ask("GET /v1/files/{file}", { file })).bytes();
+    const code = await (await node.ask("GET /v1/files/{file}", { file })).bytes();
+    const together = togetherOf(record?.settings ?? {});
+    const end = utf8(togetherLine(together));
+    if (equalBytes(code.subarray(code.length - end.length), end)) return code;
+    const message = `Cannot run it: its program was not signed for the shared process ${together}`;
+    throw new MyceliumError("FORBIDDEN", message);
   }
 
   #nameOf(service: string, file: string) {

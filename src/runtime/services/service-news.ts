@@ -26,6 +26,8 @@ const viewShape = object({
       /** Why it failed last. */
       reason: text(1_000),
       wasKilled: added(flag, false),
+      /** Whether it answers in a process that it shares with other services. */
+      isShared: added(flag, false),
       memoryBytes: integer(),
     }),
     1_000,

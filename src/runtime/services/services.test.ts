@@ -30,7 +30,7 @@ async function managersFrom(diedMs: number | null): Promise<number | null> {
   const running = { name: "mycelium", wanted: "managers", serving: "managers", failures: 0 };
   if (diedMs !== null) {
     services.linkUp({ node: other });
-    const more = { process: "1", reason: "", wasKilled: false, memoryBytes: 1 };
+    const more = { process: "1", reason: "", wasKilled: false, isShared: false, memoryBytes: 1 };
     const view = { obstacle: null, running: [{ ...running, ...more }] };
     services.receives.services(other, viewCodec.encode(view));
     scheduler.schedule(diedMs, () => {

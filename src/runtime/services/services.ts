@@ -410,7 +410,7 @@ export class Services implements Component {
     if (raft.weightOf(grant.member) === 0) return;
     const places = this.#placesOf(name);
     if (!isUnfit(record, places, clock.wallMs())) return;
-    const fault = places.find(({ reason }) => reason !== "")?.reason ?? "";
+    const fault = places.find(({ failures }) => failures > 0)?.reason ?? "";
     await system.ask("revertService", { name, file: record.file, fault });
   }
 

@@ -43,7 +43,7 @@ const SERVICE: Answer<"POST /v1/services"> = {
   nodes: [
     {
       ...{ node: leader.nodeId, serving: hex("a"), failures: 2, reason: "it ended with status 1" },
-      memoryBytes: 4_194_304,
+      ...{ memoryBytes: 4_194_304, process: "", isShared: false },
     },
   ],
 };

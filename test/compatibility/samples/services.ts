@@ -19,7 +19,7 @@ export const serviceSamples: readonly Sample[] = [
           {
             ...{ name: "shop", wanted: hex("a"), serving: hex("b"), failures: 2 },
             ...{ process: "4711", reason: "it ended with status 1", memoryBytes: 4_194_304 },
-            wasKilled: false,
+            ...{ wasKilled: false, isShared: false },
           },
         ],
       }),
