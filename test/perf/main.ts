@@ -2,7 +2,7 @@
  * `build/run perf [BENCH ...] [--against rqlite,etcd] [--rounds 5] [--seconds 3] [--idle-seconds 60] [--kills 20]`
  * `build/run perf shards [--shards 100]`: cost of idle shards for a node, and for the writes beside them.
  * `build/run perf services`: requests to a service, through the node that runs it and through another one.
- * `build/run perf manyServices [--services 200]`: their memory, and the time until others run those of a dead node.
+ * `build/run perf manyServices [--services 200]`: their memory, alone and in shared processes, and the time until others run those of a dead node.
  * `build/run perf floor`: time of each part of a write and of a read alone, on this machine.
  * `build/run perf start update updateMany [--rounds 1] [--small] [--nodes 20]`: benches of the shipped file. `--small`
  * compresses it as for a release.
@@ -95,7 +95,9 @@ for (let at = 0; at < Number(values.rounds); at++) {
     record(SERVICES, "mycelium", at, await serviceFigures(options.durationMs));
   }
   if (names.includes(MANY_SERVICES)) {
-    record(MANY_SERVICES, "mycelium", at, await manyServiceFigures(Number(values.services)));
+    const count = Number(values.services);
+    record(MANY_SERVICES, "alone", at, await manyServiceFigures(count));
+    record(MANY_SERVICES, "together", at, await manyServiceFigures(count, "--together", "all"));
   }
   if (names.includes(SHARDS)) {
     record(SHARDS, "mycelium", at, await shardFigures(Number(values.shards), options));

@@ -4,7 +4,7 @@
  * on every node. `outageMs`: from `kill -9` of the node that runs it to the next answer of another one.
  */
 
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../../src/base/index.ts";
 import type { Target } from "../cluster/http-connection.ts";
@@ -71,12 +71,15 @@ export async function serviceFigures(durationMs: number): Promise<Figures> {
 }
 
 const PARALLEL = 4;
+/** After this time without requests a service counts as idle. */
+const IDLE_MS = 12_000;
 
 /**
  * Many services on three nodes: their memory, and what happens when the node with the managers dies. `allMs`: until every service
- * answers on a node that lives; `managersMs`: until managers run there.
+ * answers on a node that lives; `managersMs`: until managers run there. `eachMb`: all memory of the processes for services, divided by
+ * the number of services, each of which has answered one request. `flags`: for their deployment.
  */
-export async function manyServiceFigures(count: number): Promise<Figures> {
+export async function manyServiceFigures(count: number, ...flags: string[]): Promise<Figures> {
   const network = new Mycelium();
   try {
     await network.prepare();
@@ -89,7 +92,7 @@ export async function manyServiceFigures(count: number): Promise<Figures> {
       for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
         const program = join(directory, `${name}.js`);
         writeFileSync(program, `export default { fetch: () => new Response("${name}") }`);
-        await network.command("service", "deploy", program);
+        await network.command("service", "deploy", program, ...flags);
       }
     };
     await Promise.all(Array.from({ length: PARALLEL }, deploy));
@@ -102,29 +105,48 @@ export async function manyServiceFigures(count: number): Promise<Figures> {
       const found = await managersOf(0);
       return found < 0 ? null : { found };
     });
-    const services = JSON.parse(await network.command("service", "list", "--json"));
-    const places = services.flatMap((one: { nodes: { memoryBytes: number }[] }) => one.nodes);
-    const bytes = places.map((one: { memoryBytes: number }) => one.memoryBytes);
-
     const other = (dying.found + 1) % NODE_COUNT;
     const { host, port } = present(network.targets()[other], "a living node").target;
+    const answerOf = (name: string) =>
+      until(`an answer of ${name}`, async () => {
+        const answer = await fetch(`http://${host}:${port}/${name}`);
+        return (await answer.text()) === name;
+      });
+    await Promise.all(names.map(answerOf));
+    await Bun.sleep(IDLE_MS);
+    const processes = processesOf(JSON.parse(await network.command("service", "list", "--json")));
+    const eachMb = processes.reduce((sum, pid) => sum + proportionalBytes(pid), 0) / count / 1e6;
+
     process.kill(present(network.pids()[dying.found], "its process"), "SIGKILL");
     const killedMs = performance.now();
     const managers = until("other managers", async () => {
       const found = await managersOf(other);
       return found >= 0 && found !== dying.found;
     }).then(() => performance.now() - killedMs);
-    const answers = names.map((name) =>
-      until(`an answer of ${name}`, async () => {
-        const answer = await fetch(`http://${host}:${port}/${name}`);
-        return (await answer.text()) === name;
-      }),
-    );
-    await Promise.all(answers);
+    await Promise.all(names.map(answerOf));
     const allMs = performance.now() - killedMs;
-    const eachMb = bytes.reduce((a: number, b: number) => a + b, 0) / bytes.length / 1e6;
-    return { count, deployMs, eachMb, allMs, managersMs: await managers };
+    return {
+      count,
+      processCount: processes.length,
+      deployMs,
+      eachMb,
+      allMs,
+      managersMs: await managers,
+    };
   } finally {
     await network.stop();
   }
+}
+
+/** The id of a thread in a shared process begins with that of the process and a hyphen. */
+function processesOf(services: readonly { nodes: { process: string }[] }[]): readonly string[] {
+  const ids = services.flatMap(({ nodes }) => nodes.map((one) => one.process.replace(/-.*/, "")));
+  return [...new Set(ids)].filter((id) => id !== "");
+}
+
+/** PSS: a page that several processes have, such as one of the executable, is divided among them. */
+function proportionalBytes(pid: string): number {
+  const [, kilobytes] =
+    /^Pss:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, "latin1")) ?? [];
+  return 1_024 * Number(kilobytes);
 }
