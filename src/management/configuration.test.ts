@@ -43,3 +43,23 @@ test("a node that is just restarting has not refused its settings, and gets them
   expect(given).toBe(1);
   expect(row).toMatchObject({ state: "done", reason: "attic keeps its own READ_TIMEOUT" });
 });
+
+test("a manager that has lost its lease without knowing it gives no node settings", async () => {
+  const database = new MemoryDatabase();
+  await database.lease.batch([
+    CONFIGURATIONS_TABLE,
+    `INSERT INTO configurations VALUES (1, 0, '{"":{"READ_TIMEOUT":"20s"}}', 'new', '')`,
+  ]);
+  const asked: string[] = [];
+  const ask = async (name: string) => {
+    asked.push(name);
+    if (!name.startsWith("GET")) throw new MyceliumError("FORBIDDEN", "Cannot do that");
+    const settings = { digest: digestOfSettings({}), outweighed: [], refused: null };
+    return { node: { id: "a", name: "attic", role: "validator" }, peers: [], settings };
+  };
+  const node = { ask, log: () => {}, sql: database.sql } as unknown as ManagerNode;
+  const batch = async () => (asked.length === 0 ? [] : Promise.reject(new Error("lost")));
+  const working = configure(node, { signal: database.lease.signal, batch });
+  expect(await working.catch(String)).toBe("Error: lost");
+  expect(asked.filter((name) => !name.startsWith("GET"))).toEqual([]);
+});

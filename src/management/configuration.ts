@@ -111,10 +111,12 @@ async function assign(
   node: ManagerNode,
   { id }: NodeFacts,
   settings: AssignedSettings,
-  { signal }: ManagerLease,
+  { batch, signal }: ManagerLease,
   isGiven: boolean,
 ): Promise<string | null> {
   const digest = digestOfSettings(settings);
+  // Fails if another manager has taken over. That one may be restarting another node, or have newer settings.
+  await batch([]);
   try {
     if (!isGiven) {
       await node.ask("POST /v1/nodes/{node}/settings", { node: id, body: { settings } });

@@ -1,6 +1,8 @@
 /** What managers do for people: settings for other nodes, one after the other, and the audit log. */
 
 import { afterAll, expect, test } from "bun:test";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { until } from "../../until.ts";
 import { Lab } from "./lab.ts";
 import { EXECUTABLE, mycelium, QUIET } from "./program.ts";
@@ -126,3 +128,40 @@ test("a machine runs a command for each alert", async () => {
   child.kill();
   await child.exited;
 }, 60_000);
+
+/** The processes of this node that run a single service, or the managers. */
+function processesOf({ pid }: typeof first): readonly number[] {
+  // Threads and processes can end at any moment.
+  const told = (path: string) => {
+    try {
+      return readFileSync(`/proc/${path}`, "latin1");
+    } catch {
+      return "";
+    }
+  };
+  return readdirSync(`/proc/${pid}/task`)
+    .flatMap((thread) => told(`${pid}/task/${thread}/children`).split(" "))
+    .filter((child) => child !== "" && told(`${child}/cmdline`).endsWith("run-service\0"))
+    .map(Number);
+}
+
+test("while managers are killed wherever they start, SQL and services go on, and the status says so", async () => {
+  const module = join(lab.directory, "hello.js");
+  writeFileSync(module, `export default { fetch: () => new Response("hello") };`);
+  const killing = setInterval(() => {
+    // With a command, because the process may have ended meanwhile.
+    const found = nodes.flatMap(processesOf).map(String);
+    if (found.length > 0) Bun.spawnSync(["sh", "-c", `kill -9 ${found.join(" ")}`]);
+  }, 50);
+  try {
+    await until("the fallback", async () => (await first.status()).node.state === "fallback");
+    expect(await first.command("status")).toContain("serving without managers");
+    // In a shared process, which is not killed here.
+    await first.command("service", "deploy", module, "--together", "home");
+    const { host, port } = second.target;
+    expect(await (await fetch(`http://${host}:${port}/hello`)).text()).toBe("hello");
+    await third.command("sql", "CREATE TABLE without_managers (id INTEGER PRIMARY KEY)");
+  } finally {
+    clearInterval(killing);
+  }
+}, 120_000);
