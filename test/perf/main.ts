@@ -96,8 +96,12 @@ for (let at = 0; at < Number(values.rounds); at++) {
   }
   if (names.includes(MANY_SERVICES)) {
     const count = Number(values.services);
-    record(MANY_SERVICES, "alone", at, await manyServiceFigures(count));
-    record(MANY_SERVICES, "together", at, await manyServiceFigures(count, "--together", "all"));
+    const alone = await manyServiceFigures(count);
+    const together = Object.entries(await manyServiceFigures(count, "--together", "all"));
+    record(MANY_SERVICES, "mycelium", at, {
+      ...alone,
+      ...Object.fromEntries(together.map(([name, value]) => [`together.${name}`, value])),
+    });
   }
   if (names.includes(SHARDS)) {
     record(SHARDS, "mycelium", at, await shardFigures(Number(values.shards), options));
