@@ -34,6 +34,8 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   // main.ts also starts the process that answers reads, which is not a command.
   main: ["cli", "adapters", "management"],
 };
+/** Where code gets its environment: the program, and the thread of a service, which has variables of its own. */
+const ENTRY_POINTS = new Set(["src/main.ts", "src/adapters/services/service-worker.ts"]);
 const SIBLINGS_APART = new Set(["adapters", "runtime"]);
 
 const LINES_MAX = 400;
@@ -75,7 +77,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
       .map(({ path }) => `${path}: async code in the domain`),
   "only main.ts reads the environment": (tree) =>
     tree.files
-      .filter(({ path }) => path !== "src/main.ts" && !isTest(path))
+      .filter(({ path }) => !ENTRY_POINTS.has(path) && !isTest(path))
       .filter(({ text }) => /\bprocess\.env\b|\bBun\.env\b/.test(bareCode(text)))
       .map(({ path }) => `${path}: reads the environment`),
   "no default exports": (tree) => eachMatch(tree, /\bexport\s+default\b/, "default export"),
