@@ -20,6 +20,7 @@ import { Api, Readiness } from "./http/api.ts";
 import { Certificates } from "./http/certificates.ts";
 import { PublicCertificate } from "./http/public-certificate.ts";
 import { RecentLog } from "./http/recent-log.ts";
+import { Summaries } from "./http/summaries.ts";
 import { IdleTrim } from "./idle-trim.ts";
 import { IsolationKey } from "./isolation-key.ts";
 import { Links, livenessOf, openWays } from "./links.ts";
@@ -89,6 +90,7 @@ async function runAll(
   await node.run(new ShardCopies({ ...parts, shards }));
   const acts = await node.run(new Acts(parts));
   await node.run(new RecentLog(parts));
+  await node.run(new Summaries({ ...parts, acts }));
   const api = await node.run(new Api({ ...parts, acts, admission, readiness, shards }));
   await node.run(readiness);
   await node.run(new NetworkSettings({ ...parts, readiness }));

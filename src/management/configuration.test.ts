@@ -22,6 +22,7 @@ test("a node that is just restarting has not refused its settings, and gets them
   };
   let given = 0;
   const ask = async (name: string) => {
+    if (name === "GET /v1/summaries") return { nodes: [{ node: self, settings }] };
     if (name.startsWith("GET")) return { node: self, peers: [], settings };
     // The manager before this one gave it the settings, so that it starts again with them.
     given++;

@@ -8,7 +8,7 @@ import type { PeerStatus, Status } from "../domain/api/index.ts";
 import { type AssignedSettings, digestOfSettings, settingsFor } from "../domain/config/index.ts";
 import type { ManagerLease, ManagerNode } from "./index.ts";
 import { pause } from "./pause.ts";
-import { isThere } from "./readings.ts";
+import { isThere, readAll } from "./readings.ts";
 
 /**
  * A row for each version of the settings. `content`: JSON of `settingsFor`'s argument. `state`: "new" until all nodes that are there
@@ -74,8 +74,9 @@ async function step(node: ManagerNode, lease: ManagerLease, isDue: boolean): Pro
   const validators = [...there.filter(({ role }) => role === "validator"), own.node];
   const miners = isNew ? [] : there.filter(({ role }) => role === "miner");
   const notes: string[] = [];
+  const readings = await readAll(node);
   for (const { id } of [...validators, ...miners]) {
-    const status = await unlessRefused(node.ask("GET /v1/nodes/{node}/status", { node: id }));
+    const status = readings.get(id);
     if (status?.settings === undefined) continue;
     const settings = settingsFor(wanted, status.node);
     const digest = digestOfSettings(settings);

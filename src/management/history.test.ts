@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
-import type { Status } from "../domain/api/index.ts";
 import { fillingDisksQuery, HISTORY_TABLE, recordMinute, unusualQuery } from "./history.ts";
-import { type Sample, sampleBetween, sumOf } from "./readings.ts";
+import { type Reading, type Sample, sampleBetween } from "./readings.ts";
 import { MemoryDatabase } from "./testing/database.ts";
 
 const SAMPLE: Sample = {
@@ -67,18 +66,12 @@ test("a disk that fills up is known days before, and one that was freed is not s
 });
 
 test("a node that tells nonsense has no sample, and those of others are recorded", () => {
-  const status = { memoryBytes: 1, store: { diskFreeBytes: 1, shards: [] } } as unknown as Status;
-  const reading = { status, atMs: 0, cpuMs: 0, requests: 0, requestsMs: 0, sentBytes: 0 };
+  const sizes = { memoryBytes: 1, diskFreeBytes: 1, storedBytes: 0 };
+  const counters = { cpuMs: 0, requests: 0, requestsMs: 0, sentBytes: 0 };
+  const reading = { ...sizes, ...counters, atMs: 0 } as Reading;
   const later = { ...reading, atMs: 60_000 };
   expect(sampleBetween(reading, later)?.cpu).toBe(0);
   for (const cpuMs of [Number.NaN, Number.POSITIVE_INFINITY]) {
     expect(sampleBetween(reading, { ...later, cpuMs })).toBeNull();
   }
-});
-
-test("series of a metric are added by name and label", () => {
-  const metrics = `# TYPE a counter\na{x="1"} 2\na{x="2"} 3\na_more 50\nb 7`;
-  expect([sumOf(metrics, "a"), sumOf(metrics, "a", 'x="2"'), sumOf(metrics, "b")]).toEqual([
-    5, 3, 7,
-  ]);
 });

@@ -14,8 +14,6 @@ const NODES_PER_LOOK = 25;
 const MINUTE_MS = 60_000;
 /** Shorter absences are restarts. */
 const AWAY_MS = 60_000;
-/** Faults that are reported for each node. Otherwise a hostile node could hide the faults of others among its own. */
-const FAULTS_MAX = 10;
 
 export async function monitor(node: ManagerNode, lease: ManagerLease): Promise<void> {
   await lease.batch([HISTORY_TABLE, ...ALERT_TABLES]);
@@ -25,7 +23,7 @@ export async function monitor(node: ManagerNode, lease: ManagerLease): Promise<v
   while (!lease.signal.aborted) {
     const begunMs = Date.now();
     const own = await node.ask("GET /v1/status", {});
-    const readings = await readAll(node, own);
+    const readings = await readAll(node);
     const [first] = before.values();
     if (first === undefined) before = readings;
     else if (begunMs - first.atMs >= MINUTE_MS - LOOK_MS / 2) {
@@ -66,11 +64,8 @@ export function troublesIn(
       why: lastError ?? "no node reaches it",
       todo: `start it; if it is gone for good: \`mycelium node remove ${name || id}\``,
     }));
-  const said = [...readings.values()].flatMap(({ status: { node, problems } }) =>
-    problems
-      .filter(({ severity }) => severity === "fault")
-      .slice(0, FAULTS_MAX)
-      .map(({ todo, what, why }) => ({ node: node.name, what, why, todo })),
+  const said = [...readings.values()].flatMap(({ faults, node }) =>
+    faults.map(({ todo, what, why }) => ({ node: node.name, what, why, todo })),
   );
   return [...away, ...said];
 }

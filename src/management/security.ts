@@ -3,7 +3,7 @@
 import { unlessRefused, untilTurnMs } from "../base/index.ts";
 import type { ManagerLease, ManagerNode } from "./index.ts";
 import { pause } from "./pause.ts";
-import { isThere } from "./readings.ts";
+import { readAll } from "./readings.ts";
 
 const LOOK_MS = 30_000;
 const KEPT_DAYS = 366;
@@ -20,8 +20,8 @@ export async function keepAuditLog(node: ManagerNode, lease: ManagerLease): Prom
   );
   const last = new Map(rows.map((row) => [String(row["node"]), Number(row["last"])]));
   while (!lease.signal.aborted) {
-    const own = await node.ask("GET /v1/status", {});
-    for (const { id } of [own.node, ...own.peers.filter(isThere)]) {
+    for (const [id, { lastAct }] of await readAll(node)) {
+      if (lastAct <= (last.get(id) ?? 0)) continue;
       const question = { node: id, after: String(last.get(id) ?? 0) };
       const found = await unlessRefused(node.ask("GET /v1/nodes/{node}/acts/{after}", question));
       const acts = found?.acts ?? [];

@@ -57,10 +57,15 @@ export class Acts implements Component {
     },
   };
 
+  /** 0 before the first act. */
+  get lastNumber(): number {
+    return this.#acts.at(-1)?.number ?? 0;
+  }
+
   note({ address, body, by, refusal, request, words }: NewAct): void {
     const { clock, logger } = this.#parts;
     const atMs = clock.wallMs();
-    const number = Math.max(atMs, (this.#acts.at(-1)?.number ?? 0) + 1);
+    const number = Math.max(atMs, this.lastNumber + 1);
     const { help } = REQUESTS[request];
     const details = [...Object.entries(words), ...Object.entries(body ?? {})].flatMap(
       ([name, value]) => (isShort(value) ? [`${name} ${value}`] : []),

@@ -41,6 +41,9 @@ export {
   type PeerStatus,
   type Problem,
   type Status,
+  SUMMARY_FAULTS_MAX,
+  type Summary,
   statusShape,
+  summaryShape,
 } from "./status.ts";
 export type { UpdateStatus } from "./update.ts";

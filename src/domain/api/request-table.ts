@@ -23,7 +23,7 @@ import {
   text,
 } from "../wire/index.ts";
 import { VERSION } from "./build-info.ts";
-import { statusShape } from "./status.ts";
+import { statusShape, summaryShape } from "./status.ts";
 import { nodeIdShape, updateStatusShape } from "./update.ts";
 
 /** The largest body of a request other than SQL, in bytes. */
@@ -202,6 +202,12 @@ export const REQUESTS = {
     may: "viewer",
     help: "The metrics of this or another node in Prometheus' text format",
     answer: line("one line for each value"),
+    waitMs: QUICK_MS,
+  },
+  "GET /v1/summaries": {
+    may: "operator",
+    help: "Faults, settings and measures of this node and of all that answer it over a link",
+    answer: object({ nodes: list(summaryShape, NODES_MAX) }),
     waitMs: QUICK_MS,
   },
   "GET /v1/nodes/{node}/acts/{after}": {

@@ -181,6 +181,15 @@ export const problemShape = object({
   todo: line,
 });
 
+/** The settings that the network gave this node: a digest, whether they are on trial, and the last that it refused. */
+const settingsShape = object({
+  digest: text(64),
+  isOnTrial: flag,
+  /** Names of those without effect, because the node has its own. */
+  outweighed: added(list(text(100), 100), []),
+  refused: nullable(object({ digest: text(64), reason: line })),
+});
+
 export const statusShape = object({
   node: selfShape,
   network: object({ id: networkIdShape, name: text(256) }),
@@ -192,16 +201,7 @@ export const statusShape = object({
   memoryBytes: integer(),
   /** Absent in answers of old agents without updates. */
   update: optional(updateStatusShape),
-  /** The settings that the network gave this node: a digest, whether they are on trial, and the last that it refused. */
-  settings: optional(
-    object({
-      digest: text(64),
-      isOnTrial: flag,
-      /** Names of those without effect, because the node has its own. */
-      outweighed: added(list(text(100), 100), []),
-      refused: nullable(object({ digest: text(64), reason: line })),
-    }),
-  ),
+  settings: optional(settingsShape),
   /** The node that runs the managers; null if none does. */
   managers: added(nullable(nodeIdShape), null),
   /** Absent in answers of old agents without services. */
@@ -218,6 +218,28 @@ export const statusShape = object({
   problems: list(problemShape, PROBLEMS_MAX),
 });
 
+/** Faults in a summary. Without a limit a hostile node could hide the faults of others among its own. */
+export const SUMMARY_FAULTS_MAX = 10;
+
+/** What a node says of itself alone. The counters begin at 0 when it starts. */
+export const summaryShape = object({
+  node: selfShape,
+  settings: optional(settingsShape),
+  faults: list(problemShape, SUMMARY_FAULTS_MAX),
+  /** Number of the last entry for the audit log; 0 if there was none since the start. */
+  lastAct: integer(),
+  memoryBytes: integer(),
+  diskFreeBytes: nullable(integer()),
+  storedBytes: integer(),
+  cpuMs: finite,
+  /** SQL requests of clients, and the time that they took in all. */
+  requests: finite,
+  requestsMs: finite,
+  /** Sent to other nodes. */
+  sentBytes: finite,
+});
+
+export type Summary = TypeOf<typeof summaryShape>;
 export type Status = TypeOf<typeof statusShape>;
 export type Problem = TypeOf<typeof problemShape>;
 export type PeerStatus = Status["peers"][number];

@@ -6,7 +6,9 @@ import {
   errorAnswerShape,
   REQUESTS,
   type Status,
+  type Summary,
   statusShape,
+  summaryShape,
   type UpdateStatus,
 } from "../../../src/domain/api/index.ts";
 import { decodeAssigned, encodeAssigned } from "../../../src/domain/config/index.ts";
@@ -208,6 +210,13 @@ function api<T>(name: string, shape: Shape<T>, value: T): Sample {
   };
 }
 
+const SUMMARY: Summary = {
+  ...{ node: STATUS.node, faults: STATUS.problems, lastAct: NOW_MS },
+  settings: { digest: hex("a"), isOnTrial: true, outweighed: ["READ_TIMEOUT"], refused: null },
+  ...{ memoryBytes: 80_000_000, diskFreeBytes: 1_000_000_000, storedBytes: 8_192 },
+  ...{ cpuMs: 1_500.5, requests: 7, requestsMs: 3.5, sentBytes: 4_096 },
+};
+
 export const localApiSamples: readonly Sample[] = [
   api("status", REQUESTS["GET /v1/status"].answer, STATUS),
   {
@@ -216,6 +225,14 @@ export const localApiSamples: readonly Sample[] = [
     writers: ["agent/http/api.ts"],
     write: () => codec(statusShape, "status").encode(STATUS),
     read: (bytes) => codec(statusShape, "status").decode(bytes),
+  },
+  api("summaries", REQUESTS["GET /v1/summaries"].answer, { nodes: [SUMMARY] }),
+  {
+    name: "summary for another node",
+    form: "cbor",
+    writers: ["agent/http/summaries.ts"],
+    write: () => codec(summaryShape, "summary").encode(SUMMARY),
+    read: (bytes) => codec(summaryShape, "summary").decode(bytes),
   },
   api("update status", REQUESTS["GET /v1/update"].answer, UPDATE),
   api("update plan request", REQUESTS["POST /v1/update/plan"].body, {
