@@ -9,6 +9,7 @@ import { reasonOf } from "../base/index.ts";
 import type { Answer, Question, RequestName } from "../domain/api/index.ts";
 import { configure } from "./configuration.ts";
 import { monitor } from "./monitoring.ts";
+import { pause } from "./pause.ts";
 import { keepAuditLog } from "./security.ts";
 import { updateNodes } from "./updates.ts";
 
@@ -39,25 +40,40 @@ const MANAGERS: Readonly<Record<string, Manager>> = {
   security: keepAuditLog,
   updates: updateNodes,
 };
+/** PERF: one lease for all, because a holder asks the leader every few seconds whether it still has it. */
+const LEASE = "managers";
 const RETRY_MS = 5_000;
 
-/** Runs all managers until `signal` is aborted. Each has a lease, so that there is only one of a kind. */
+/** Runs all managers until `signal` is aborted, while this process has their lease. So there is only one of a kind. */
 export async function manage(node: ManagerNode, signal: AbortSignal): Promise<void> {
-  await Promise.all(
-    Object.entries(MANAGERS).map(async ([name, work]) => {
-      while (!signal.aborted) {
-        try {
-          const lease = await node.lease(name);
-          await work(node, {
-            signal: AbortSignal.any([signal, lease.signal]),
-            batch: (statements) => lease.batch(statements),
-          }).finally(() => lease.release().catch(() => undefined));
-        } catch (error) {
-          if (signal.aborted) return;
-          node.log(`the manager for ${name} failed, and begins again: ${reasonOf(error)}`);
-          await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-        }
-      }
-    }),
-  );
+  await repeat(node, signal, "the managers did not get their lease", async () => {
+    const taken = await node.lease(LEASE);
+    const lease: ManagerLease = {
+      signal: AbortSignal.any([signal, taken.signal]),
+      batch: (statements) => taken.batch(statements),
+    };
+    const working = Object.entries(MANAGERS).map(([name, work]) =>
+      repeat(node, lease.signal, `the manager for ${name} failed`, () => work(node, lease)),
+    );
+    await Promise.all(working);
+    await taken.release().catch(() => undefined);
+  });
+}
+
+/** Runs `work` again and again until `signal` is aborted, after a failure with a pause. */
+async function repeat(
+  node: ManagerNode,
+  signal: AbortSignal,
+  failure: string,
+  work: () => Promise<void>,
+): Promise<void> {
+  while (!signal.aborted) {
+    try {
+      await work();
+    } catch (error) {
+      if (signal.aborted) return;
+      node.log(`${failure}, will retry: ${reasonOf(error)}`);
+      await pause(RETRY_MS, signal);
+    }
+  }
 }
