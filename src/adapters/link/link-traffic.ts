@@ -24,13 +24,13 @@ export class LinkTraffic {
   }
 
   closed(connection: Connection): void {
-    this.#report(connection);
+    this.#report([connection]);
     this.#reported.delete(connection);
   }
 
   /** Call every second or so. */
   report(linkCount: number): void {
-    for (const connection of this.#reported.keys()) this.#report(connection);
+    this.#report([...this.#reported.keys()]);
     this.#metrics.gauge("mycelium_peer_connections", this.#reported.size, { protocol: "link" });
     this.#metrics.gauge("mycelium_peer_links", linkCount, { protocol: "link" });
   }
@@ -44,13 +44,17 @@ export class LinkTraffic {
     this.#metrics.count("mycelium_peer_retries_total", 1, { protocol: "link" });
   }
 
-  #report(connection: Connection): void {
-    const last = this.#reported.get(connection);
-    if (last === undefined) return;
+  /** PERF: one sum for all, because a voter has a connection with every member. */
+  #report(connections: readonly Connection[]): void {
     for (const [count, name, direction] of SERIES) {
-      const by = connection.counts[count] - last[count];
+      let by = 0;
+      for (const connection of connections) {
+        const last = this.#reported.get(connection);
+        if (last === undefined) continue;
+        by += connection.counts[count] - last[count];
+        last[count] = connection.counts[count];
+      }
       if (by > 0) this.#metrics.count(name, by, { protocol: "link", direction });
     }
-    this.#reported.set(connection, { ...connection.counts });
   }
 }

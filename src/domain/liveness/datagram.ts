@@ -18,7 +18,6 @@ import {
   list,
   mapped,
   nullable,
-  oneOf,
   type Shape,
 } from "../wire/index.ts";
 
@@ -65,24 +64,29 @@ export function encodeLivenessMessage(message: LivenessMessage): Uint8Array {
 
 /** Throws MALFORMED. */
 export function decodeLivenessMessage(datagram: Uint8Array): LivenessMessage {
-  const [kind, number, subject, beat, signs] = list(anything, 5)(decodeCbor(datagram), "datagram");
+  const [kind, number, subject, beat, signs] = fieldsShape(decodeCbor(datagram), "datagram");
   return {
-    kind: oneOf(...KINDS)(KINDS[integer(0, KINDS.length - 1)(kind, "kind")], "kind"),
-    number: integer()(number, "number"),
-    subject: nullable(nodeShape)(subject, "subject"),
-    beat: integer()(beat, "beat"),
-    signs: list(signShape, SIGNS_PER_MESSAGE_MAX)(signs, "signs"),
+    kind: present(KINDS[kindShape(kind, "kind")], "a kind of datagram"),
+    number: count(number, "number"),
+    subject: subjectShape(subject, "subject"),
+    beat: count(beat, "beat"),
+    signs: signsShape(signs, "signs"),
   };
 }
 
 const anything: Shape<unknown> = (value) => value;
+const count = integer();
+const fieldsShape = list(anything, 5);
+const kindShape = integer(0, KINDS.length - 1);
 const nodeShape: Shape<NodeId> = mapped(bytes(KEY_SIZE_BYTES, KEY_SIZE_BYTES), nodeIdOfPublicKey);
 const signShape: Shape<Sign> = mapped(list(anything, 4), ([node, beat, ageMs, isSuspected]) => ({
   node: nodeShape(node, "sign.node"),
-  beat: integer()(beat, "sign.beat"),
-  ageMs: integer()(ageMs, "sign.ageMs"),
+  beat: count(beat, "sign.beat"),
+  ageMs: count(ageMs, "sign.ageMs"),
   isSuspected: flag(isSuspected, "sign.isSuspected"),
 }));
+const signsShape = list(signShape, SIGNS_PER_MESSAGE_MAX);
+const subjectShape = nullable(nodeShape);
 
 function keyOf(node: NodeId): Uint8Array {
   return present(publicKeyOfNodeId(node), "the key in a member's id");
