@@ -257,21 +257,47 @@ test("a thousand nodes: one death is known to all within 2.5 s, at ten datagrams
   expect(idle).toBeLessThan(12);
 }, 60_000);
 
-test("on an overloaded machine news does not lead to more and more news", () => {
-  const network = new Network(50, 5);
-  network.runTo(3_000);
-  network.delayMsMax = 3_000;
-  network.runTo(10_000);
-  const before = network.datagramCount;
-  network.runTo(15_000);
-  const perSecond = (network.datagramCount - before) / 5 / 50;
-  console.log(`overloaded: ${perSecond.toFixed(1)} datagrams a second from each`);
-  expect(perSecond).toBeLessThan(100);
-  network.delayMsMax = 5;
-  network.runTo(21_000);
-  const ids = network.nodes.map(({ id }) => id);
-  for (const { detector, id } of network.nodes) {
-    expect(ids.filter((other) => other !== id && !detector.isAlive(other))).toEqual([]);
+/** Datagrams that each node sends in a second, and the number of verdicts, until this time. */
+function costUntil(network: Network, untilMs: number) {
+  const verdictCount = () => network.nodes.flatMap(({ verdicts }) => verdicts).length;
+  const [beganMs, sent, judged] = [network.nowMs, network.datagramCount, verdictCount()];
+  network.runTo(untilMs);
+  const perSecond = (1_000 * (network.datagramCount - sent)) / (untilMs - beganMs);
+  return { datagrams: perSecond / network.nodes.length, verdicts: verdictCount() - judged };
+}
+
+test.each([400, 1_000, 3_000])(
+  "when datagrams take up to %d ms, nodes send about as many as usual and call nobody dead",
+  (delayMs) => {
+    const network = new Network(30, 5);
+    network.runTo(3_000);
+    network.delayMsMax = delayMs;
+    network.runTo(20_000);
+    const { datagrams, verdicts } = costUntil(network, 40_000);
+    expect(datagrams).toBeLessThan(15);
+    expect(verdicts).toBe(0);
+
+    // Afterwards a death is known as soon as before.
+    network.delayMsMax = 5;
+    network.runTo(100_000);
+    const victim = nodeAt(network, 1);
+    network.kill(victim);
+    expect(costUntil(network, 102_500).verdicts).toBe(29);
+  },
+);
+
+test("a node that stalls again and again is called dead once, and when it really is", () => {
+  const network = new Network(20, 5);
+  const busy = nodeAt(network, 1);
+  for (let times = 0; times < 8; times++) {
+    network.runTo(network.nowMs + 6_000);
+    busy.pausedUntilMs = network.nowMs + 4_000;
+  }
+  network.runTo(network.nowMs + 6_000);
+  network.kill(busy);
+  network.runTo(network.nowMs + 7_500);
+  for (const { verdicts } of network.nodes.filter((node) => node !== busy)) {
+    expect(verdicts.map(({ isAlive }) => isAlive)).toEqual([false, true, false]);
   }
 });
 

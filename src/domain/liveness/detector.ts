@@ -37,6 +37,18 @@ const HELPER_COUNT = 3;
 const LATE_MS = 100;
 /** Half-life of the extra time that others get to answer after this process was paused. */
 const LATENESS_HALF_LIFE_MS = 5_000;
+/** The usual time of an answer is the median of so many, so that one slow peer does not change it. */
+const TIMED_COUNT = 7;
+/** Limit for the extra time that all get while answers are slow. */
+const SLOWNESS_MAX_MS = 10_000;
+/** Answers to so many of the last probes are timed, even if these have failed meanwhile. */
+const AWAITED_MAX = 64;
+/**
+ * A node that was called dead but had only stalled may be silent for this much longer, for a while. Each verdict closes its links,
+ * and opening them again is more work for a node that already has too much.
+ */
+const EXCUSED_MS = 5_000;
+const EXCUSED_FOR_MS = 60_000;
 /** Datagrams that a node may have sent while its last one was underway. After that, it sends less than one in a millisecond. */
 const UNDERWAY_MAX = 1_000;
 /** How much a suspicion can raise a node's beat. A liar would need decades to use up all numbers. */
@@ -63,6 +75,8 @@ interface Peer {
   isSuspected: boolean;
   doubtedMs: number;
   isDead: boolean;
+  /** Until then it gets EXCUSED_MS. */
+  excusedUntilMs: number;
   /** How many more datagrams will carry its state. */
   tellings: number;
 }
@@ -93,6 +107,11 @@ export class FailureDetector {
   #wakeAtMs: number;
   /** How late this process was recently. Others get this much more time to answer. */
   #latenessMs = 0;
+  /** The extra time that others get because most answers were slow recently. This node also sends less then. */
+  #slownessMs = 0;
+  /** Regular probes without an answer, by number, and how long the last answers took. */
+  readonly #awaited = new Map<number, Pick<Probe, "node" | "sentMs">>();
+  #answersMs: readonly number[] = new Array<number>(TIMED_COUNT).fill(0);
   #stepMs: number;
   #sends: { to: NodeId; message: LivenessMessage }[] = [];
   #changes: { node: NodeId; isAlive: boolean }[] = [];
@@ -124,7 +143,7 @@ export class FailureDetector {
       if (node === this.#self || this.#peers.has(node)) continue;
       const state = { isSuspected: false, doubtedMs: 0, isDead: false, tellings: 0 };
       const heard = { beat: 0, heardMs: nowMs, ownBeat: 0, ownMs: nowMs };
-      this.#peers.set(node, { node, ...heard, ...state });
+      this.#peers.set(node, { node, ...heard, ...state, excusedUntilMs: 0 });
     }
   }
 
@@ -146,7 +165,8 @@ export class FailureDetector {
     this.#judgeProbes(nowMs);
     for (const peer of this.#doubted) this.#judge(peer, nowMs);
     if (nowMs >= this.#nextProbeMs) {
-      this.#nextProbeMs = nowMs + untilTurnMs(PROBE_EVERY_MS, nowMs);
+      const restedMs = nowMs + this.#restMs();
+      this.#nextProbeMs = restedMs + untilTurnMs(PROBE_EVERY_MS, restedMs);
       this.#probeNext(nowMs);
     }
     return this.#finish(nowMs);
@@ -201,15 +221,33 @@ export class FailureDetector {
     const lateMs = nowMs - Math.max(this.#wakeAtMs, this.#stepMs);
     const passedMs = nowMs - this.#stepMs;
     this.#stepMs = nowMs;
-    this.#latenessMs *= 0.5 ** (passedMs / LATENESS_HALF_LIFE_MS);
+    const left = 0.5 ** (passedMs / LATENESS_HALF_LIFE_MS);
+    this.#latenessMs *= left;
+    this.#slownessMs *= left;
     if (lateMs <= LATE_MS) return;
     this.#latenessMs = Math.min(SILENCE_MS, Math.max(this.#latenessMs, lateMs));
     for (const peer of this.#peers.values()) peer.heardMs += lateMs;
     this.#probes.clear();
   }
 
+  /** Notices that the whole network or this machine is overloaded, so that answers are slow although nobody is dead. */
+  #noteAnswer(from: NodeId, number: number, nowMs: number): void {
+    const probe = this.#awaited.get(number);
+    if (probe?.node !== from) return;
+    this.#awaited.delete(number);
+    this.#answersMs = [...this.#answersMs.slice(1), nowMs - probe.sentMs];
+    const usualMs = this.#answersMs.toSorted((a, b) => a - b)[TIMED_COUNT >> 1] ?? 0;
+    if (usualMs < ANSWER_MS / 2) return;
+    this.#slownessMs = Math.min(SLOWNESS_MAX_MS, Math.max(this.#slownessMs, 3 * usualMs));
+  }
+
+  /** The extra time between two probes, and between two datagrams with news. */
+  #restMs(): number {
+    return this.#slownessMs / 4;
+  }
+
   #answerMs(): number {
-    return ANSWER_MS + this.#latenessMs;
+    return ANSWER_MS + Math.max(this.#latenessMs, this.#slownessMs);
   }
 
   #judgeProbes(nowMs: number): void {
@@ -254,13 +292,19 @@ export class FailureDetector {
     this.#changes.push({ node: peer.node, isAlive: false });
   }
 
-  #verdictMs({ doubtedMs, heardMs }: Peer): number {
-    return Math.max(doubtedMs + HEARING_MS, heardMs + SILENCE_MS) + this.#latenessMs;
+  #verdictMs({ doubtedMs, excusedUntilMs, heardMs }: Peer): number {
+    const silenceMs = SILENCE_MS + (heardMs < excusedUntilMs ? EXCUSED_MS : 0);
+    // A refutation passes several nodes before all have it.
+    const graceMs = Math.max(this.#latenessMs, 3 * this.#slownessMs);
+    return Math.max(doubtedMs + HEARING_MS, heardMs + silenceMs) + graceMs;
   }
 
   /** Records a sign of life of `peer`, which this or another node heard `ageMs` ago. */
   #hear(peer: Peer, beat: number, ageMs: number, nowMs: number): void {
     if (beat <= peer.beat) return;
+    // A node that has started again has a much higher beat.
+    const hasStalled = peer.isDead && beat - peer.beat < UNDERWAY_MAX;
+    if (hasStalled) peer.excusedUntilMs = nowMs + EXCUSED_FOR_MS;
     peer.beat = beat;
     peer.heardMs = nowMs - ageMs;
     if (!peer.isSuspected) return;
@@ -315,6 +359,7 @@ export class FailureDetector {
   }
 
   #answered(from: NodeId, number: number, subject: NodeId | null, nowMs: number): void {
+    if (subject === null) this.#noteAnswer(from, number, nowMs);
     const probe = this.#probes.get(number);
     if (probe?.node !== (subject ?? from)) return;
     this.#probes.delete(number);
@@ -328,8 +373,14 @@ export class FailureDetector {
     if (this.#round.length === 0) this.#round = shuffled([...this.#peers.keys()], this.#random);
     const node = this.#round.pop();
     if (node === undefined) return;
-    if (this.#peers.has(node)) this.#probe(node, nowMs);
-    else this.#probeNext(nowMs);
+    if (!this.#peers.has(node)) {
+      this.#probeNext(nowMs);
+      return;
+    }
+    this.#probe(node, nowMs);
+    this.#awaited.set(this.#number, { node, sentMs: nowMs });
+    const [oldest = 0] = this.#awaited.keys();
+    if (this.#awaited.size > AWAITED_MAX) this.#awaited.delete(oldest);
   }
 
   #probe(node: NodeId, nowMs: number, favour: Probe["favour"] = null): void {
@@ -369,7 +420,7 @@ export class FailureDetector {
   #finish(nowMs: number): LivenessStep {
     if (this.#hasNews && nowMs - this.#toldMs >= NEWS_EVERY_MS) {
       this.#hasNews = false;
-      this.#toldMs = nowMs;
+      this.#toldMs = nowMs + this.#restMs();
       for (const node of this.#someOthers(this.#self)) this.#send(node, NEWS, nowMs);
     }
     const step = { sends: this.#sends, changes: this.#changes, wakeAtMs: this.#nextWakeMs() };
