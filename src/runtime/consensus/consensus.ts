@@ -271,7 +271,10 @@ export class Consensus {
     this.promises.linkUp(node, instance);
     if (!this.#isRunning) return;
     this.#catchUp();
-    this.#eachReplicaOn(node, (group, replica) => group.node.reachable(replica));
+    this.#eachReplicaOn(node, (group, replica) => {
+      group.pace.reset(replica);
+      return group.node.reachable(replica);
+    });
   }
 
   /** Called when the link to a node is lost, with all messages on it. */

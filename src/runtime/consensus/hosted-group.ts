@@ -36,7 +36,7 @@ import type {
 import { unobjected } from "./frame.ts";
 import type { ConsensusSettings, GroupStatus } from "./options.ts";
 import type { RecoveredReplica } from "./promises.ts";
-import type { Outbox } from "./turn-output.ts";
+import { HeartbeatPace, type Outbox } from "./turn-output.ts";
 import { MemberChange, noQuorumError, ReadWaiters } from "./waiting-calls.ts";
 
 /** Size limit of a proposal, which must fit into one frame. */
@@ -64,6 +64,7 @@ export interface GroupHost extends Pick<Host, "clock" | "logger"> {
 export class HostedGroup implements GroupLog {
   readonly id: GroupId;
   readonly node: RaftNode;
+  readonly pace: HeartbeatPace;
   readonly found: RecoveredReplica;
   readonly #host: GroupHost;
   readonly #logger: Logger;
@@ -85,6 +86,7 @@ export class HostedGroup implements GroupLog {
     this.#reads = new ReadWaiters(host.firstContext);
     this.id = id;
     this.node = node;
+    this.pace = new HeartbeatPace(node.state);
     const { id: replica, log, term, votedFor } = node.state;
     const { damagedUpTo } = node.state;
     this.found = { replica, term, votedFor, lastIndex: log.lastIndex, damagedUpTo };
@@ -239,6 +241,7 @@ export class HostedGroup implements GroupLog {
 
   /** Passes a message to the replica. */
   step(message: Message): void {
+    this.pace.reset(message.from);
     const objection = this.#stateMachine?.objection;
     const isJudged = message.kind === "append" && objection !== undefined;
     const disown = (why: string) => this.disown(message.term, why);
@@ -265,7 +268,9 @@ export class HostedGroup implements GroupLog {
     for (;;) {
       this.node.applied(stateMachine.appliedIndex());
       const ready = this.node.takeReady();
-      for (const message of ready.messages) this.#host.outbox.add(this.id, message);
+      for (const message of ready.messages) {
+        if (this.pace.admits(message)) this.#host.outbox.add(this.id, message);
+      }
       this.#noticeLeadership(stateMachine, nowMs);
       for (const read of ready.reads) this.#reads.answered(read.context, read.index);
       if (ready.snapshot !== null) this.#install(stateMachine, ready.snapshot);

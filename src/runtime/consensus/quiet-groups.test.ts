@@ -259,6 +259,14 @@ test("many learners of a quiet group are asked in turns, follow its leader, and 
   }
   expect(world.frames.length).toBeLessThan(10 * 6 * names.length);
   await world.run(SETTLED_MS);
+  // While they do not answer, they are not asked again and again.
+  for (const { id } of learners) world.silenced.add(id);
+  leader.machine.log.propose(Buffer.from("x"));
+  await world.run(electionMs);
+  expect((await trafficOf(world)).count).toBeLessThan(5 * names.length);
+  world.silenced.clear();
+  await world.run(SETTLED_MS);
+  expect(learners.filter(({ machine }) => machine.applied < leader.machine.applied)).toEqual([]);
   // A read wakes a learner that has heard nothing for a while.
   const reads = learners.map(({ machine }) => machine.log.readIndex(100));
   expect(new Set(await Promise.all(reads))).toEqual(new Set([leader.machine.applied]));

@@ -9,9 +9,10 @@ import {
   MyceliumError,
   type NodeId,
   nodeOfReplica,
+  type ReplicaId,
   reasonOf,
 } from "../../base/index.ts";
-import type { Message } from "../../domain/raft/index.ts";
+import type { Message, RaftNode } from "../../domain/raft/index.ts";
 import { type FrameSenderState, FrameWriter } from "./frame.ts";
 import type { HostedGroup } from "./hosted-group.ts";
 import type { ConsensusOptions } from "./options.ts";
@@ -60,6 +61,41 @@ export class Outbox implements FrameSenderState {
   #writer(to: NodeId): FrameWriter {
     this.#isEmpty = false;
     return this.#writers.getOrInsertComputed(to, () => new FrameWriter(this));
+  }
+}
+
+/**
+ * Holds back heartbeats for one of many learners while it has not answered the last one. Otherwise a leader whose hundred
+ * learners are slow sends a thousand heartbeats a second, which makes them slower. Raft allows that messages get lost.
+ */
+export class HeartbeatPace {
+  readonly #state: RaftNode["state"];
+  /** The last heartbeat for each learner that has been silent since. */
+  readonly #unanswered = new Map<ReplicaId, { readonly tick: number; readonly commit: number }>();
+  #term = 0;
+
+  constructor(state: RaftNode["state"]) {
+    this.#state = state;
+  }
+
+  /** Called with each message of this replica. False if it is not to be sent. */
+  admits(message: Message): boolean {
+    if (message.kind !== "heartbeat" || !message.wantsReply) return true;
+    const { options, tick } = this.#state;
+    const lullTicks = this.#state.lullTicks(message.to);
+    if (lullTicks < options.electionTicks) return true;
+    if (message.term !== this.#term) this.#unanswered.clear();
+    this.#term = message.term;
+    const last = this.#unanswered.get(message.to);
+    // The learner still gets several before it gives up on its leader.
+    if (last?.commit === message.commit && tick - last.tick < lullTicks / 4) return false;
+    this.#unanswered.set(message.to, { tick, commit: message.commit });
+    return true;
+  }
+
+  /** Called when a replica has sent something, or has a new link. */
+  reset(replica: ReplicaId): void {
+    this.#unanswered.delete(replica);
   }
 }
 
