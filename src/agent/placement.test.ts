@@ -104,7 +104,7 @@ async function changed(options: {
         list = newest;
       },
     },
-    links: { unseenMs: (node) => (options.away?.includes(node) ? 5_000 : 0) },
+    links: { away: () => [], unseenMs: (node) => (options.away?.includes(node) ? 5_000 : 0) },
   });
   placement.wake();
   await scheduler.settle(

@@ -62,7 +62,7 @@ export interface PlacementParts extends Needs<"clock" | "logger" | "onFatal"> {
     "changeMembers" | "configuration" | "disown" | "groupStatus" | "handOver"
   >;
   readonly keeper: Pick<ShardKeeper, "standingOf">;
-  readonly links: Pick<Links, "unseenMs">;
+  readonly links: Pick<Links, "away" | "unseenMs">;
   readonly membership: Pick<Membership, "member" | "members">;
   readonly store: Pick<Store, "bringUp">;
   readonly system: Pick<SystemService, "ask"> & {

@@ -61,15 +61,15 @@ export class TimedRecords {
 
   /** What became of the work of nodes that stay away. */
   problems(): readonly Problem[] {
-    const { config, links, membership } = this.#parts;
-    const isAway = ({ drainedUntilMs, id, role, state }: Member) =>
+    const { config, links } = this.#parts;
+    const isReplaced = ({ drainedUntilMs, id, role }: Member) =>
       role === "validator" &&
-      state === "active" &&
       drainedUntilMs === undefined &&
       links.unseenMs(id) >= config.replaceAfterMs;
-    return membership
-      .members()
-      .filter(isAway)
+    // Not all that have no link: in a large network these are most members.
+    return links
+      .away()
+      .filter(isReplaced)
       .flatMap((member) => this.#replacement(member));
   }
 
