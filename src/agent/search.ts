@@ -3,13 +3,23 @@
  * signed records of addresses (`runtime/discovery`). While a member is away, spores also spread by gossip.
  */
 
-import { errorCodeOf, messageOf, type NodeId, nodeOfReplica } from "../base/index.ts";
+import {
+  EMPTY_BYTES,
+  errorCodeOf,
+  messageOf,
+  type NodeId,
+  nodeOfReplica,
+  unlessRefused,
+} from "../base/index.ts";
 import type { Status } from "../domain/api/index.ts";
+import { nodeIdShape } from "../domain/identity/index.ts";
 import type { Member } from "../domain/system/index.ts";
+import { codec, list } from "../domain/wire/index.ts";
 import type { Component, PeerHello, Timer } from "../ports/index.ts";
 import type { Consensus } from "../runtime/consensus/index.ts";
 import { Discovery, type MemberView } from "../runtime/discovery/index.ts";
 import { type Membership, voterCount } from "../runtime/membership/index.ts";
+import { Services } from "../runtime/services/index.ts";
 import { FIRST_GROUPS, SYSTEM } from "./groups.ts";
 import type { Needs } from "./node-ports.ts";
 
@@ -17,44 +27,57 @@ const RECORD_COUNT_MAX = 1_024;
 /** In a network of more than MAX_PEERS members, each node keeps this many links with members that do not vote. */
 const NEIGHBOURS = 3;
 /**
- * If no group has had a leader for so long, a node seeks the others by gossip, too, and doubles its links. It doubles them
- * again each time as long has passed, up to LOST_PEERS_MAX. The remaining nodes of a lost quorum have to find each other;
- * on an overloaded machine, many new links at once would prevent an election.
+ * A node is lost if it has had neither a leader nor links with a quorum for so long. It then seeks the others by gossip, too, and
+ * doubles its links, and again each time as long has passed, up to LOST_PEERS_MAX. The remaining nodes of a lost quorum have to
+ * find each other.
  */
 const LOST_MS = 10_000;
+/**
+ * The same for a node that has links with a quorum. Usually the voters are overloaded then, and if all nodes started gossip and
+ * opened links, they would never elect a leader.
+ */
+const LINKED_LOST_MS = 120_000;
 const LOST_PEERS_MAX = 64;
 /** Time between checks whether gossip is needed. A member that is away for longer than a restart may have moved. */
 const LOOK_MS = 10_000;
 /** While there is a leader, gossip waits until a member was away for this long: many may be starting one by one. */
 const AWAY_MS = 60_000;
+const LEADERS_METHOD = "search/leaders";
+const leadersCodec = codec(list(nodeIdShape, FIRST_GROUPS.length), "leaders");
+const ASK_MS = 5_000;
 
 type Parts = Needs<"clock" | "directory" | "end" | "logger" | "metrics" | "onFatal"> &
   Needs<"openGossip" | "random" | "seeds"> &
   Needs<"config" | "consensus" | "grant" | "links" | "membership" | "place" | "presence"> &
-  Needs<"state" | "system" | "transport">;
+  Needs<"node" | "state" | "system" | "transport">;
 
 export class Search implements Component {
   readonly name = "search";
   readonly #parts: Parts;
   readonly #discovery: Discovery;
-  readonly answers: Discovery["answers"];
+  readonly answers: Discovery["answers"] & { readonly [LEADERS_METHOD]: () => Uint8Array };
   #timer: Timer | null = null;
   /** When a group last had a leader; at first, when this node started. */
   #ledAtMs: number;
+  /** The leaders that another node has named, while this one lacks one. */
+  #namedLeaders: readonly NodeId[] = [];
   #isStopped = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#ledAtMs = parts.clock.monotonicMs();
     this.#discovery = this.#makeDiscovery();
-    this.answers = this.#discovery.answers;
+    this.answers = {
+      ...this.#discovery.answers,
+      [LEADERS_METHOD]: () => leadersCodec.encode(leadersOf(parts.consensus)),
+    };
   }
 
   async start(): Promise<void> {
     const { config } = this.#parts;
     await this.#discovery.start();
     if (config.gossip === "on") this.#orFail(this.#startGossip());
-    if (config.gossip === "auto") this.#lookLater();
+    this.#lookLater();
   }
 
   async stop(): Promise<void> {
@@ -83,11 +106,35 @@ export class Search implements Component {
     });
   }
 
+  async #look(): Promise<void> {
+    await this.#askForLeaders();
+    if (this.#parts.config.gossip === "auto" && !this.#isStopped) await this.#gossipIfNeeded();
+  }
+
+  /**
+   * In a large network a leader only reaches the nodes that dial it. A node that is new, or was away while the voters changed,
+   * may not know that it should. So it asks one of its peers who leads.
+   */
+  async #askForLeaders(): Promise<void> {
+    const { consensus, random, transport } = this.#parts;
+    if (leadersOf(consensus).length === FIRST_GROUPS.length) this.#namedLeaders = [];
+    else if (this.#isLarge) {
+      const linked = transport.links().filter(({ state }) => state === "up");
+      const asked = linked[random.below(Math.max(1, linked.length))];
+      if (asked === undefined) return;
+      const answer = transport.request(asked.node, LEADERS_METHOD, EMPTY_BYTES, ASK_MS);
+      const named = (await unlessRefused(answer.then(leadersCodec.decode))) ?? [];
+      if (named.length === 0 || this.#isStopped) return;
+      this.#namedLeaders = named;
+      transport.setPeers(this.#discovery.peers());
+    }
+  }
+
   /**
    * Runs gossip only while a member is away, because that member may have moved. Gossip needs 20 MB and as much time to start as
    * the rest of the node, and members at the addresses of the member list are found without it.
    */
-  async #look(): Promise<void> {
+  async #gossipIfNeeded(): Promise<void> {
     const { place } = this.#parts;
     if (this.#isSeeking()) {
       if (!place.isGossiping) await this.#startGossip();
@@ -97,14 +144,35 @@ export class Search implements Component {
     }
   }
 
-  /** Whether gossip is needed here: a member is away, and this node votes (all others link with voters) or has no leader. */
+  /** Whether gossip is needed here: a member is away, and this node is lost or has to be found. */
   #isSeeking(): boolean {
-    const { consensus, grant, links, place } = this.#parts;
-    const isLost = this.#leaderlessMs() > LOST_MS;
-    if (!isLost && !votersOf(consensus).has(grant.member)) return false;
+    const { links, place } = this.#parts;
+    const isLost = this.#lostPeriods() > 0;
+    if (!isLost && !this.#isBeacon()) return false;
     // It goes on until the last one is back, who may need it to find this node.
     const awayMs = isLost || place.isGossiping ? 0 : AWAY_MS;
     return links.away().some(({ id }) => links.unseenMs(id) > awayMs);
+  }
+
+  /**
+   * Whether lost nodes have to find this one: all others link with voters. In a large network some member is nearly always away,
+   * so it is left to the voters that have less to do.
+   */
+  #isBeacon(): boolean {
+    const { consensus, grant, node } = this.#parts;
+    const voters = votersOf(consensus);
+    if (!voters.has(grant.member)) return false;
+    const busy = [...leadersOf(consensus), node.part(Services)?.managers];
+    return (
+      !this.#isLarge ||
+      !busy.includes(grant.member) ||
+      [...voters].every((one) => busy.includes(one))
+    );
+  }
+
+  /** Whether there are too many members for links between all. */
+  get #isLarge(): boolean {
+    return this.#parts.membership.members().length > this.#parts.config.maxPeers;
   }
 
   /** Ends the node with an error if `done` rejects, for example because the gossip port is taken. */
@@ -138,36 +206,48 @@ export class Search implements Component {
 
   /** Number of links to keep. In a large network few are enough, because `Liveness` also watches members without a link. */
   #peerCountMax(): number {
-    const { config, membership } = this.#parts;
-    const isLarge = membership.members().length > config.maxPeers;
-    const usual = isLarge
+    const { config } = this.#parts;
+    const usual = this.#isLarge
       ? Math.min(config.maxPeers, this.#needed().size + NEIGHBOURS)
       : config.maxPeers;
-    const doublings = Math.floor(this.#leaderlessMs() / LOST_MS);
+    const doublings = this.#lostPeriods();
     return doublings === 0 ? usual : Math.min(LOST_PEERS_MAX, usual * 2 ** doublings);
   }
 
-  /**
-   * The nodes that each node must reach: leaders, voters, and holders of shards that not all nodes have. A node that just
-   * joined does not know the voters yet. It takes the members that joined first, which usually vote.
-   */
+  /** The nodes that each node must reach: leaders, voters, and holders of shards that not all nodes have. */
   #needed(): ReadonlySet<NodeId> {
-    const { consensus, membership, system } = this.#parts;
+    const { consensus, system } = this.#parts;
     const holders = [...system.state().shards.values()].flatMap(({ nodes }) => nodes);
-    const leaders = FIRST_GROUPS.flatMap((group) => consensus.groupStatus(group)?.leader ?? []);
-    const voters = votersOf(consensus);
-    if (voters.size > 0) return new Set([...voters, ...leaders, ...holders]);
-    const byAge = [...membership.members()].sort((a, b) => a.joinedAtMs - b.joinedAtMs);
-    const first = byAge.slice(0, voterCount(byAge.length, this.#parts.config)).map(({ id }) => id);
-    return new Set([...first, ...leaders, ...holders]);
+    return new Set([
+      ...this.#likelyVoters(),
+      ...leadersOf(consensus),
+      ...this.#namedLeaders,
+      ...holders,
+    ]);
   }
 
-  /** How long no group has had a leader. Precise to a few seconds, because it is only measured when this is called. */
-  #leaderlessMs(): number {
-    const { clock, consensus } = this.#parts;
+  /** A node that just joined does not know the voters yet. It takes the members that joined first, which usually vote. */
+  #likelyVoters(): readonly NodeId[] {
+    const { config, consensus, membership } = this.#parts;
+    const voters = votersOf(consensus);
+    if (voters.size > 0) return [...voters];
+    const byAge = [...membership.members()].sort((a, b) => a.joinedAtMs - b.joinedAtMs);
+    return byAge.slice(0, voterCount(byAge.length, config)).map(({ id }) => id);
+  }
+
+  /** 0 unless this node is lost; then it grows. Precise to a few seconds, because it is only measured when this is called. */
+  #lostPeriods(): number {
+    const { clock, consensus, links } = this.#parts;
     const nowMs = clock.monotonicMs();
     if (!followsNobody(consensus)) this.#ledAtMs = nowMs;
-    return nowMs - this.#ledAtMs;
+    const leaderlessMs = nowMs - this.#ledAtMs;
+    if (leaderlessMs < LOST_MS) return 0;
+    // For how long this node has had no links with a majority of the voters.
+    const unseenMs = this.#likelyVoters().map((node) => links.unseenMs(node));
+    const cutOffMs = unseenMs.sort((a, b) => a - b)[unseenMs.length >> 1] ?? leaderlessMs;
+    return Math.floor(
+      Math.max(Math.min(leaderlessMs, cutOffMs) / LOST_MS, leaderlessMs / LINKED_LOST_MS),
+    );
   }
 
   #makeDiscovery(): Discovery {
@@ -242,7 +322,12 @@ function votersOf(consensus: Consensus): ReadonlySet<NodeId> {
   return new Set(voters.map(({ replica }) => nodeOfReplica(replica)));
 }
 
+/** The leaders of `system` and `main`, as far as they are known here. */
+function leadersOf(consensus: Consensus): readonly NodeId[] {
+  return FIRST_GROUPS.flatMap((group) => consensus.groupStatus(group)?.leader ?? []);
+}
+
 function followsNobody(consensus: Consensus): boolean {
   // Other shards do not count: one that only this node holds has a leader even if the node is cut off.
-  return FIRST_GROUPS.every((group) => !consensus.groupStatus(group)?.leader);
+  return leadersOf(consensus).length === 0;
 }

@@ -60,6 +60,11 @@ export class MemberNode {
       .some((other) => other.id !== this.#self && other.tier <= tier);
   }
 
+  /** Any request of the request table. */
+  get request(): RunningNode["ask"] {
+    return this.#node.ask.bind(this.#node);
+  }
+
   async enrol(body: Uint8Array): Promise<Uint8Array> {
     const enrolment = this.#node.part(Admission)?.enrolment;
     return present(enrolment, "a validator that runs").handleEnrol(body);

@@ -21,7 +21,7 @@ import type { World } from "./world.ts";
 
 /** Small, so that a snapshot needs many messages. */
 const SNAPSHOT_CHUNK_BYTES = 4_096;
-/** Short, so that databases are checked in every storm. */
+/** Short, so that databases are checked in every storm. Networks without clients stay idle. */
 const CHECK_INTERVAL_MS = 4_000;
 
 /** The ports of one process. `SimProcess` reads their state for the checks. */
@@ -92,15 +92,24 @@ export class MemoryPorts implements NodePorts {
     return checkedTransport(this.transport, this.#machine, this.#world);
   };
 
-  /**
-   * No datagram arrives, as if UDP was blocked. From six members on, nodes then send their probes over links.
-   * `domain/liveness` has simulations of its own for large networks.
-   */
-  readonly openDatagrams: NodePorts["openDatagrams"] = () => ({
-    start: async () => undefined,
-    send: () => false,
-    close: () => undefined,
-  });
+  /** In the networks of seeds UDP is blocked. From six members on, nodes then send their probes over links. */
+  readonly openDatagrams: NodePorts["openDatagrams"] = () => {
+    const { address, host, node } = this.#machine;
+    const { network, udpPorts } = this.#world;
+    return {
+      start: async (receive) => {
+        udpPorts?.set(address, (datagram, from) => {
+          host.enter(network.delayMs(node, node), () => receive(datagram, from));
+        });
+      },
+      send: (to, datagram) => {
+        const port = udpPorts?.get(to);
+        port?.(datagram, address);
+        return port !== undefined;
+      },
+      close: () => void udpPorts?.delete(address),
+    };
+  };
 
   readonly openGossip: NodePorts["openGossip"] = () => {
     const { mesh } = present(this.#world.growing, "a network that gossips");
@@ -172,7 +181,7 @@ export function settingsOf({ plan }: World, machine: Machine): NodeSettings {
       checkpointMs: plan.checkpointMs,
       retryMs: plan.retryMs,
       snapshotChunkBytes: SNAPSHOT_CHUNK_BYTES,
-      checkIntervalMs: CHECK_INTERVAL_MS,
+      ...(plan.clientCount > 0 && { checkIntervalMs: CHECK_INTERVAL_MS }),
     },
     saveSystemEvery: 1 + plan.trailingCount,
   };

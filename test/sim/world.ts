@@ -60,14 +60,17 @@ export class World {
   isInTwo = false;
   /** How long a replica needs for the copy of another one's database, in addition to the messages. */
   copyMs = 0;
+  /** Who receives datagrams at each address; null if UDP is blocked. */
+  udpPorts: Map<string, (datagram: Uint8Array, from: string) => void> | null = null;
   /** Groups that were dropped. Their last replicas may still apply what others have removed. */
   readonly dropped = new Set<GroupId>();
   #violation: string | null = null;
 
-  constructor(seed: number, print: ((line: string) => void) | null) {
+  /** `plan` replaces parts of the seed's plan. */
+  constructor(seed: number, print: ((line: string) => void) | null, plan: Partial<Plan> = {}) {
     this.scheduler = new Scheduler(seed);
     this.random = this.scheduler.random.fork();
-    this.plan = planOf(seed, this.scheduler.random.fork());
+    this.plan = { ...planOf(seed, this.scheduler.random.fork()), ...plan };
     this.trace = new Trace(() => this.scheduler.nowMs, print);
     this.network = new MemoryNetwork(this.scheduler);
     [this.network.delayMinMs, this.network.delayMaxMs] = this.plan.delayMs;
