@@ -6,10 +6,12 @@
 import {
   EMPTY_BYTES,
   errorCodeOf,
+  lenientUtf8,
   messageOf,
   type NodeId,
   nodeOfReplica,
   unlessRefused,
+  utf8,
 } from "../base/index.ts";
 import type { Status } from "../domain/api/index.ts";
 import { nodeIdShape } from "../domain/identity/index.ts";
@@ -19,7 +21,6 @@ import type { Component, PeerHello, Timer } from "../ports/index.ts";
 import type { Consensus } from "../runtime/consensus/index.ts";
 import { Discovery, type MemberView } from "../runtime/discovery/index.ts";
 import { type Membership, voterCount } from "../runtime/membership/index.ts";
-import { Services } from "../runtime/services/index.ts";
 import { FIRST_GROUPS, SYSTEM } from "./groups.ts";
 import type { Needs } from "./node-ports.ts";
 
@@ -42,6 +43,7 @@ const LOST_PEERS_MAX = 64;
 const LOOK_MS = 10_000;
 /** While there is a leader, gossip waits until a member was away for this long: many may be starting one by one. */
 const AWAY_MS = 60_000;
+const ADDRESSES_FILE = "known-addresses";
 const LEADERS_METHOD = "search/leaders";
 const leadersCodec = codec(list(nodeIdShape, FIRST_GROUPS.length), "leaders");
 const ASK_MS = 5_000;
@@ -49,7 +51,7 @@ const ASK_MS = 5_000;
 type Parts = Needs<"clock" | "directory" | "end" | "logger" | "metrics" | "onFatal"> &
   Needs<"openGossip" | "random" | "seeds"> &
   Needs<"config" | "consensus" | "grant" | "links" | "membership" | "place" | "presence"> &
-  Needs<"node" | "state" | "system" | "transport">;
+  Needs<"state" | "system" | "transport">;
 
 export class Search implements Component {
   readonly name = "search";
@@ -61,11 +63,15 @@ export class Search implements Component {
   #ledAtMs: number;
   /** The leaders that another node has named, while this one lacks one. */
   #namedLeaders: readonly NodeId[] = [];
+  /** This node's addresses when no member was away for the last time. Null until the network is large. */
+  #knownAddresses: string | null;
   #isStopped = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#ledAtMs = parts.clock.monotonicMs();
+    const known = parts.directory.read(ADDRESSES_FILE);
+    this.#knownAddresses = known === null ? null : lenientUtf8(known);
     this.#discovery = this.#makeDiscovery();
     this.answers = {
       ...this.#discovery.answers,
@@ -136,6 +142,7 @@ export class Search implements Component {
    */
   async #gossipIfNeeded(): Promise<void> {
     const { place } = this.#parts;
+    this.#noteAddresses();
     if (this.#isSeeking()) {
       if (!place.isGossiping) await this.#startGossip();
     } else if (place.isGossiping) {
@@ -155,19 +162,32 @@ export class Search implements Component {
   }
 
   /**
-   * Whether lost nodes have to find this one: all others link with voters. In a large network some member is nearly always away,
-   * so it is left to the voters that have less to do.
+   * Whether lost nodes may need gossip to find this one: all others link with voters. In a large network some member is nearly
+   * always away, so voters only pay for gossip if they have an address that this member may not know.
    */
   #isBeacon(): boolean {
-    const { consensus, grant, node } = this.#parts;
-    const voters = votersOf(consensus);
-    if (!voters.has(grant.member)) return false;
-    const busy = [...leadersOf(consensus), node.part(Services)?.managers];
-    return (
-      !this.#isLarge ||
-      !busy.includes(grant.member) ||
-      [...voters].every((one) => busy.includes(one))
-    );
+    const { consensus, grant } = this.#parts;
+    if (!votersOf(consensus).has(grant.member)) return false;
+    return !this.#isLarge || this.#knownAddresses !== this.#addresses;
+  }
+
+  get #addresses(): string {
+    return this.#parts.place.announcement.addresses.join();
+  }
+
+  /** Remembers this node's addresses when all members have had the chance to learn them. */
+  #noteAddresses(): void {
+    const { consensus, directory, links, logger } = this.#parts;
+    if (!this.#isLarge || this.#knownAddresses === this.#addresses) return;
+    const isKnown = !followsNobody(consensus) && links.away().length === 0;
+    if (this.#knownAddresses !== null && !isKnown) return;
+    this.#knownAddresses = this.#addresses;
+    try {
+      directory.write(ADDRESSES_FILE, utf8(this.#addresses));
+    } catch (error) {
+      if (errorCodeOf(error) !== "DISK_FULL") throw error;
+      logger.warn("own addresses not kept", { reason: messageOf(error) });
+    }
   }
 
   /** Whether there are too many members for links between all. */

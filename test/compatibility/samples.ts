@@ -40,7 +40,7 @@ export const WITHOUT_SAMPLE: ReadonlyMap<string, string> = new Map([
     "lines, which have a sample in the table of requests, and one number",
   ],
   ["agent/members.ts", "lists that have their own samples"],
-  ["agent/search.ts", "a list of node ids"],
+  ["agent/search.ts", "a list of node ids, and a text that is only compared"],
   ["agent/shards/shard-server.ts", "empty answers, and codecs that have their own samples"],
   ["domain/hrana/", "Hrana 3, which clients of libSQL define"],
   ["domain/identity/deterministic-cbor.ts", "the encoder itself"],

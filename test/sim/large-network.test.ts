@@ -108,3 +108,17 @@ test(
   },
   TIMEOUT_MS,
 );
+
+test(
+  "while a member is away, only a voter that has moved runs gossip",
+  async () => {
+    const moved = machines.find((one) => votes(one) && one !== leader())!;
+    world.crash(machines.find((one) => !votes(one))!, false);
+    new Operator(world, world.growing!).move(moved);
+    run(75_000);
+    const statuses = await answered(Promise.all(world.running().map(statusOf)));
+    const gossiping = statuses.filter(({ listen }) => listen.gossip !== null);
+    expect(gossiping.map(({ node }) => node.name)).toEqual([moved.name]);
+  },
+  TIMEOUT_MS,
+);

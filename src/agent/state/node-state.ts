@@ -58,6 +58,7 @@ export const NODE_FILES = [
   CERTIFICATE_FILE,
   PUBLIC_CERTIFICATE_FILE,
   "spores.cbor",
+  "known-addresses",
   "log",
   "files",
 ] as const;
