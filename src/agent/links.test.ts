@@ -89,3 +89,17 @@ test("a node that joins and has not started yet is not away for as long as this 
   expect(links.unseenMs(B)).toBe(61_000);
   expect(links.unseenMs(C)).toBe(1_000);
 });
+
+test("of many members that are away a few are named, so that a status has room for them", () => {
+  let nowMs = 0;
+  const all = Array.from({ length: 200 }, (_, i) => ({ id: asNodeId(`n${i}`), state: "active" }));
+  const members = { list: { members: () => all }, expelledBy: () => undefined, nameOf: String };
+  const links = new Links({
+    ...{ clock: { monotonicMs: () => nowMs }, self: SELF, roster: { members }, liveness: null },
+    ...{ transport: { links: () => [] }, raft: {}, rights: { isParted: () => false } },
+  } as unknown as LinksParts);
+  nowMs = 60_000;
+  const problems = links.problems();
+  expect(problems).toHaveLength(11);
+  expect(problems.at(-1)?.what).toBe("200 nodes are away in all");
+});

@@ -29,6 +29,8 @@ import { Place } from "./presence.ts";
 
 /** A member is reported as away after this time without a link. */
 const UNSEEN_NOTICE_MS = 5_000;
+/** Further members that are away are only counted: a status has room for a hundred problems, and each name takes a search. */
+const AWAY_NOTICES_MAX = 10;
 
 export type LinksParts = Needs<"clock" | "logger" | "metrics" | "roster" | "liveness" | "node"> &
   Needs<"place" | "raft" | "rights" | "self" | "transport">;
@@ -184,7 +186,7 @@ export class Links implements Component {
     const away = this.away().filter(
       ({ drainedUntilMs, id }) => drainedUntilMs === undefined && !rights.isParted(id),
     );
-    return away.map(({ id }) => {
+    const named = away.slice(0, AWAY_NOTICES_MAX).map(({ id }) => {
       const link = links.find(({ node }) => node === id);
       if (link?.lastErrorCode === "VERSION_UNSUPPORTED") return unsupported(link);
       const name = this.#parts.roster?.members.nameOf(id) ?? id;
@@ -202,6 +204,9 @@ export class Links implements Component {
           : "start it, or open its P2P_PORT in its firewall",
       );
     });
+    if (named.length === away.length) return named;
+    const what = `${away.length} nodes are away in all`;
+    return [...named, notice(what, "they have no link", "`mycelium node list` shows them")];
   }
 }
 
