@@ -78,6 +78,11 @@ export class Acts implements Component {
     },
   };
 
+  /** 0 before the first act. */
+  get lastNumber(): number {
+    return this.#acts.at(-1)?.number ?? 0;
+  }
+
   note({ address, body, by, refusal, request, words }: NewAct): void {
     const details = [...Object.entries(words), ...Object.entries(body ?? {})].flatMap(
       ([name, value]) => (isShort(value) ? [`${name} ${value}`] : []),

@@ -62,6 +62,7 @@ export const NODE_FILES = [
   PUBLIC_CERTIFICATE_FILE,
   ACTS_FILE,
   "spores.cbor",
+  "known-addresses",
   "log",
   "files",
 ] as const;
