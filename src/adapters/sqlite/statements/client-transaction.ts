@@ -65,10 +65,14 @@ export class ClientTransaction {
     return !this.#dropped.isEmpty;
   }
 
-  /** Runs a change of the schema. See `DroppedTables`. */
+  /**
+   * Runs a change of the schema. With foreign keys on, DROP TABLE would first delete the rows one by one: see
+   * `DroppedTables`. That is only needed if some of them may be the violations that a COMMIT would find.
+   */
   keepingReferences<T>(sql: string, change: () => T): T {
     const table = this.#foreignKeys ? droppedTable(sql) : null;
-    if (table === null || !this.#dropped.note(table)) return change();
+    if (table === null) return change();
+    if (!this.#dropped.note(table) && this.effects().violatesKeys) return change();
     this.setForeignKeys(false);
     try {
       return change();

@@ -91,6 +91,23 @@ test("a table rebuild as ORMs do it keeps the rows that point at the table", () 
   expectSameFile(leader);
 });
 
+test("DROP TABLE does not delete the rows of a table that refers to itself one by one", () => {
+  const rows = "WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM c WHERE x < 50000)";
+  const leader = leaderWith("CREATE TABLE tree (id INTEGER PRIMARY KEY, parent REFERENCES tree)");
+  leader.lead([sql(`INSERT INTO tree ${rows} SELECT x, 1 FROM c`)], 60_000);
+  // For each row SQLite would look through all others, which takes minutes.
+  expect(brief(leader.run(sql("DROP TABLE tree", "SELECT total_changes()")))).toEqual([0, [[0n]]]);
+});
+
+test("DROP TABLE ends the violations of its own rows", () => {
+  const leader = leaderWith(
+    "CREATE TABLE p (id INTEGER PRIMARY KEY)",
+    "CREATE TABLE c (p REFERENCES p DEFERRABLE INITIALLY DEFERRED)",
+  );
+  const all = sql("BEGIN", "INSERT INTO c VALUES (1)", "DROP TABLE c", "COMMIT");
+  expect(brief(leader.run(all))).toEqual([0, 1, 0, 0]);
+});
+
 test("DROP TABLE leaves rows of other tables alone, and they must refer to something when the transaction ends", () => {
   const leader = leaderWith(
     "CREATE TABLE P (id INTEGER PRIMARY KEY)",
