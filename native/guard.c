@@ -7,8 +7,8 @@
 **                               temporary files; grown by `fatal` bytes, the process ends (0: never)
 **   mycelium_compile(how)       until it is called with 0, a statement is compiled that these limits stop, too; 2: it may
 **                               have many constants
-**   mycelium_end_watch()        no more; why they were stopped: 1 time, 2 memory, 3 temporary files; 0 if not. These two
-**                               are for what this thread watches: call them on another connection, which nothing stops
+**   mycelium_end_watch()        no more; why they were stopped: 1 time, 2 memory, 3 temporary files, 4 depth; 0 if not. These
+**                               two are for what this thread watches: call them on another connection, which nothing stops
 **   mycelium_temporary(path)    the directory of this thread's temporary files
 **   mycelium_pin(time_ms, seed) pins time (this thread) and randomness (this connection); seed is 16 bytes
 **   mycelium_request(ordinal)   starts a request: its own random stream, total_changes() and
@@ -61,6 +61,7 @@ SQLITE_EXTENSION_INIT1
 #include "compiled-statement.h"
 #include "random-stream.h"
 #include "statement-watch.h"
+#include "stack-limit.h"
 #include "temporary-files.h"
 #include "text-functions.h"
 #include "json-functions.h"
@@ -394,6 +395,8 @@ int sqlite3_extension_init(sqlite3 *db, char **message, const sqlite3_api_routin
     *message = sqlite3_mprintf("this SQLite's VFS cannot tell the time in milliseconds");
     return SQLITE_ERROR;
   }
+  int rc = limitStack();
+  if (rc != SQLITE_OK) return rc;
   reserveChecksums(db);
   Guard *guard = sqlite3_malloc(sizeof *guard);
   if (!guard) return SQLITE_NOMEM;
@@ -401,7 +404,7 @@ int sqlite3_extension_init(sqlite3 *db, char **message, const sqlite3_api_routin
   guard->db = guard->watch.db = db;
   guard->givenChanges = -1;
   guard->stream.used = guard->ownStream.used = sizeof guard->stream.block;
-  int rc = defineFunctions(guard, functions, COUNT(functions));
+  rc = defineFunctions(guard, functions, COUNT(functions));
   if (rc == SQLITE_OK) rc = defineOldTokenizers(db);
   if (rc == SQLITE_OK && sqlite3_db_readonly(db, "main") == 0) {
     rc = prepareWatch(&guard->watch);

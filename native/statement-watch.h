@@ -28,7 +28,7 @@
 #define EXIT_OUT_OF_MEMORY 81
 
 /* Known to src/adapters/sqlite/statements/guard.ts by these numbers. */
-enum { RUNNING, OUT_OF_TIME, OUT_OF_MEMORY, OUT_OF_ROOM };
+enum { RUNNING, OUT_OF_TIME, OUT_OF_MEMORY, OUT_OF_ROOM, TOO_DEEP };
 
 /* Fewer operations end soon, whatever they do. */
 #define FEW_OPERATIONS 32

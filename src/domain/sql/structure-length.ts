@@ -9,12 +9,12 @@ import { isOfWord, nextStart, tokenEnd } from "./tokenizer.ts";
 const [OPEN, CLOSE] = [40, 41];
 /** What a longer name or text counts for: only many of them do harm. */
 const TOKEN_LENGTH_MAX = 64;
-/** What these words begin in a list is more than values. */
-const NO_VALUES = new Set(["over", "select", "with"]);
+/** What these words begin in a list is more than values. SQLite nests a row of COLLATE clauses without a limit. */
+const NO_VALUES = new Set(["collate", "over", "select", "with"]);
 
 /**
  * In letters, without blanks and comments; any number above `lengthMax` if it is more than that. The rows of VALUES and the list
- * behind IN do not count, as long as they have neither a SELECT nor a window.
+ * behind IN do not count, as long as they have no SELECT, no window and no COLLATE.
  */
 export function structureLength(sql: string, lengthMax = Number.POSITIVE_INFINITY): number {
   let length = 0;
@@ -32,7 +32,7 @@ export function structureLength(sql: string, lengthMax = Number.POSITIVE_INFINIT
     if (first === OPEN) depth++;
     else if (first === CLOSE) {
       if (--depth < listDepth) listDepth = -1;
-    } else if (isOfWord(first) && end - at <= "values".length) {
+    } else if (isOfWord(first) && end - at <= "collate".length) {
       const word = sql.slice(at, end).toLowerCase();
       if (word === "values" || word === "in") listDepth = depth;
       else if (depth === listDepth || NO_VALUES.has(word)) listDepth = -1;

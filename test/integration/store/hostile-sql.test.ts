@@ -108,6 +108,19 @@ for (const [name, sql] of Object.entries(HOSTILE)) {
   });
 }
 
+test("SQL that is nested deeper than SQLite's stack is refused, and ends no node", async () => {
+  const deep = "+1".repeat(900);
+  const parts = Array.from({ length: 34 }, (_, i) => `v${i + 1} AS (SELECT a${deep} a FROM v${i})`);
+  const before = cluster.nodes.map(({ pid }) => pid);
+  for (const sql of [
+    `WITH v0 AS (SELECT a FROM t), ${parts} INSERT INTO t (b) SELECT a FROM v34`,
+    `INSERT INTO t (b) VALUES (1 ${"COLLATE''".repeat(110_000)})`,
+  ]) {
+    expect(await write(sql)).toMatchObject({ kind: "error", code: "SQLITE_TOOBIG" });
+  }
+  expect(cluster.nodes.map(({ pid }) => pid)).toEqual(before);
+});
+
 test.each([
   ["writes", []],
   ["transactions", [{ sql: "BEGIN" }]],

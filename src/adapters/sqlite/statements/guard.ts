@@ -27,10 +27,16 @@ export interface StatementLimits {
   readonly temporaryBytes: number;
 }
 
-export type Shortage = "time" | "memory" | "temporary files";
+export type Shortage = "time" | "memory" | "temporary files" | "depth";
 
 /** By their numbers in native/statement-watch.h. */
-const SHORTAGES: readonly (Shortage | null)[] = [null, "time", "memory", "temporary files"];
+const SHORTAGES: readonly (Shortage | null)[] = [
+  null,
+  "time",
+  "memory",
+  "temporary files",
+  "depth",
+];
 
 export class Guard {
   readonly #calls: ReturnType<typeof callsOf>;

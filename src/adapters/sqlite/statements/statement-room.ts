@@ -89,17 +89,16 @@ export class SchemaRoom {
   }
 }
 
-/** How much the database may grow by a write while others wait. More would take seconds to be stored. */
-export const GROWTH_BYTES_MAX = 64 * MIB;
-
-export const STOPPED: Readonly<Record<Shortage | "growth", SqlError>> = {
+export const STOPPED: Readonly<Record<Shortage, SqlError>> = {
   time: sqlError(
     SQLITE_INTERRUPT,
-    "interrupted: the request ran longer than its deadline, and was undone; split it. If it cannot be split, such as CREATE " +
-      "INDEX on a large table, run it while nobody else writes, or give it more time first: `mycelium config set " +
-      "WRITE_TIMEOUT=1m` (or READ_TIMEOUT, for a read)",
+    `interrupted: the request ran longer than its deadline, and was undone; ${LONG_WRITE_ADVICE} (READ_TIMEOUT for a read)`,
   ),
   memory: sqlError(SQLITE_NOMEM, "out of memory: the request was undone; split it"),
+  depth: sqlError(
+    SQLITE_TOOBIG,
+    "the statement is nested too deeply, with the views, triggers and generated columns that it uses; store a result in between",
+  ),
   "temporary files": sqlError(
     SQLITE_FULL,
     `out of room: a sort or an index of the request needed more than ${TEMPORARY_BYTES / MIB} MiB of ` +

@@ -181,6 +181,7 @@ test("what SQLite compiles without an end, or deeper than its stack, is not begu
     `INSERT INTO t SELECT 1 FROM t${` JOIN t USING(${times("a", 5_000)})`.repeat(30)}`,
     `WITH${names} INSERT INTO t VALUES (1)`,
     `INSERT INTO t SELECT 1 FROM t WINDOW ${times('"w"AS("w")', 90_000)}`,
+    `INSERT INTO t VALUES (1 ${"COLLATE''".repeat(110_000)})`,
   ]) {
     expect([text.slice(0, 50), ...within(leader, 300, text, [])]).toEqual([
       text.slice(0, 50),
@@ -266,11 +267,11 @@ test("thousands of looks at one large value, without a loop, are stopped whereve
   const long = "é".repeat(MIB);
   const longer = "a".repeat(2 * MIB);
   leader.lead([request([step("INSERT INTO large VALUES (1, ?1, ?1 || 'b')", [long])])], 60_000);
-  const equal = Array.from({ length: 8_000 }, (_, i) => `(a=b COLLATE NOCASE)+${i}`).join(",");
+  const equal = Array.from({ length: 8_000 }, (_, i) => `(a=b)+${i}`).join(",");
   for (const [text, ...args] of [
     [`INSERT INTO t SELECT 1 IN (${calls("a")}) FROM (SELECT ?1 || 'é' AS a LIMIT 1)`, long],
     [
-      `INSERT INTO t SELECT -1 IN (${equal}) FROM (SELECT ?1 || 'a' a, ?1 || 'b' b LIMIT 1)`,
+      `INSERT INTO t SELECT -1 IN (${equal}) FROM (SELECT ?1 || 'a' COLLATE NOCASE a, ?1 || 'b' b LIMIT 1)`,
       longer,
     ],
     ["INSERT INTO u VALUES (?1)", long],
