@@ -312,12 +312,15 @@ static int beginWatch(Watch *watch, int64_t ms, int64_t memoryMax, int64_t memor
   return watch->isWatched;
 }
 
-/* For another thread, when others wait: ends the statements that still have long to go, as their deadline would. */
+/*
+** For another thread, when others wait: ends the statements that still have long to go, as their deadline would. It does not
+** leave that to the next tick, because a request may have thousands of statements that each end before it.
+*/
 void mycelium_stop_long(void) {
   int64_t now = nowNs();
   pthread_mutex_lock(&watchLock);
   for (Watch *watch = watched; watch; watch = watch->next) {
-    if (watch->deadlineNs - now > SOON_NS) watch->deadlineNs = now;
+    if (watch->verdict == RUNNING && watch->deadlineNs - now > SOON_NS) stopStatement(watch, OUT_OF_TIME);
   }
   pthread_mutex_unlock(&watchLock);
 }

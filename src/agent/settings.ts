@@ -18,7 +18,9 @@ const PROOF_WINDOW_MINUTES = 60;
 /** Times for PROFILE=wan, five times those of a LAN. */
 const WAN_PINGS: Partial<LinkLimits> = { pingIntervalMs: 2_500, pingTimeoutMs: 5_000 };
 
-const LONG_FACTOR = 10;
+/** How many times WRITE_TIMEOUT others wait for the node's owner, and a statement may take while nobody waits. */
+const OWNER_FACTOR = 10;
+const LONG_FACTOR = 60;
 const DAY_MS = 86_400_000;
 
 export function nodeSettings(config: Config, view: Answer<"GET /v1/config">): NodeSettings {
@@ -32,7 +34,8 @@ export function nodeSettings(config: Config, view: Answer<"GET /v1/config">): No
     },
     shards: {
       ...SHARD_LIMITS,
-      writeDeadlineMs: config.writeTimeoutMs,
+      holdMs: config.writeTimeoutMs,
+      ownerHoldMs: Math.min(OWNER_FACTOR * config.writeTimeoutMs, DAY_MS),
       longWriteMs: longWriteMs(config),
       interactiveWaitingMax: config.maxTransactions,
       checkIntervalMs: config.checkIntervalMs,

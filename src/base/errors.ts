@@ -43,6 +43,8 @@ export const ERROR_CODES = [
   "CONFLICT",
   // An interactive transaction's turn is over.
   "SET_ASIDE",
+  // The leader has a write and has not got to it yet. Its gateway asks again.
+  "STILL_WAITING",
   "READ_ONLY",
   // What the caller may not do or sent wrongly.
   "UNAUTHORIZED",

@@ -4,7 +4,13 @@ import { errorCodeOf, MyceliumError } from "./errors.ts";
 import type { LogIndex, NodeId } from "./ids.ts";
 
 const NOTHING_DONE = new Set(["NOT_LEADER", "OVERLOADED"]);
-const DONE_OR_NOT = new Set(["OUTCOME_UNKNOWN", "TIMEOUT", "UNREACHABLE", "CLOSED"]);
+const DONE_OR_NOT = new Set([
+  "OUTCOME_UNKNOWN",
+  "TIMEOUT",
+  "UNREACHABLE",
+  "CLOSED",
+  "STILL_WAITING",
+]);
 
 /** Whether a failed request to the leader may have been carried out. False if it certainly was not, because it was refused or never sent. */
 export function mayHaveRun(error: unknown): boolean {

@@ -45,12 +45,13 @@ export type {
   SnapshotInfo,
 } from "./shard-database.ts";
 export type { SlotStore, SlotsView, StagedCore } from "./slot-store.ts";
-export type {
-  Consistency,
-  ReadOptions,
-  SqlService,
-  SqlTransaction,
-  SystemService,
+export {
+  type Consistency,
+  OWNER,
+  type ReadOptions,
+  type SqlService,
+  type SqlTransaction,
+  type SystemService,
 } from "./sql-service.ts";
 export type {
   Admission,

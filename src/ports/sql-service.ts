@@ -32,10 +32,14 @@ export interface SqlTransaction {
   close(): Promise<void>;
 }
 
+/** The `sender` of the node's owner, who asks through its Unix socket. Others wait longer for its writes. */
+export const OWNER = "owner";
+
 export interface SqlService {
   /**
-   * Applies a request exactly once, wherever the leader is, retrying for 10 s with the same id. Statement errors are
-   * in the result. Rejects with NO_QUORUM (certainly not applied), OUTCOME_UNKNOWN, OVERLOADED, READ_ONLY (this node
+   * Applies a request exactly once, wherever the leader is, retrying with the same id for 10 s, or longer while
+   * the leader says that it is busy. Statement errors are in the result.
+   * Rejects with NO_QUORUM (certainly not applied), OUTCOME_UNKNOWN, OVERLOADED, READ_ONLY (this node
    * may not write) or DISK_FULL. `sender` identifies the client: one that sends long writes has to wait, so that it
    * does not hold up the others.
    */

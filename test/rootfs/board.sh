@@ -1,6 +1,6 @@
 #!/bin/bash
 # The first process of the machine that board.ts starts: a node, SQL and a service, also after kill -9.
-export PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root MYCELIUM_MDNS=off MYCELIUM_WRITE_TIMEOUT=500ms
+export PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root MYCELIUM_MDNS=off MYCELIUM_WRITE_TIMEOUT=100ms
 mount -t proc proc /proc
 mount -t tmpfs tmpfs /tmp
 mount -t tmpfs tmpfs /run

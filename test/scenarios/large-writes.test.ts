@@ -1,7 +1,6 @@
 /** A write that is too large for one log entry takes several. It takes effect with the last one, or not at all. */
 
 import { expect, test } from "bun:test";
-import { SHARD_LIMITS } from "../../src/runtime/store/index.ts";
 import { ReplicatedShards } from "./replicated-shards.ts";
 
 /** In memory, one in eight batches has several parts, even if it is small (`batch-content.ts`). */
@@ -57,7 +56,7 @@ test("a replica that restarts between the entries of a transaction gets all of i
 test("a transaction that is too large beside others is undone on all replicas, and they go on", async () => {
   let refusedCount = 0;
   // Then no quick write waits for further entries of a transaction.
-  const limits = { loggingMs: -SHARD_LIMITS.writeDeadlineMs };
+  const limits = { holdMs: 0, loggedPartsMin: 1 };
   for (const size of SIZES) {
     const shards = await ReplicatedShards.startWith(limits, "a", "b", "c");
     const large = shards.transact([`set x ${"v".repeat(size)}`]);

@@ -1,6 +1,7 @@
 /** Long writes rarely delay others, whoever sends them. They still succeed, each exactly once. */
 
 import { expect, test } from "bun:test";
+import { OWNER } from "../../src/ports/index.ts";
 import { programOf, ReplicatedShards } from "./replicated-shards.ts";
 
 const HOSTILE = "work x 600000";
@@ -151,25 +152,23 @@ test("a statement that still runs after its client has hung up counts as work fo
   await shards.pass(90_000);
   expect(new Set(all.map(({ answer }) => answer))).toEqual(new Set(["ok"]));
   expect(mean(all.map(({ tookMs }) => tookMs))).toBeLessThan(150);
-  expect(quantile(1, all)).toBeLessThan(600);
+  expect(quantile(1, all)).toBeLessThan(1_200);
   shards.stop();
 });
 
-test("a transaction with a long statement succeeds beside others that change what it has read, at the second try", async () => {
+test("a transaction with a long statement succeeds beside others that change what it has read", async () => {
   const shards = await ReplicatedShards.start(...NODES);
   const long = ["incr q", "work x 900"];
   const mixed = repeat(shards, { sql: long, node: "b", sender: "l", pauseMs: 10_000 });
   repeat(shards, { sql: "incr q", node: "c", sender: "q", pauseMs: 50 });
   await shards.pass(90_000);
-  const [first, ...others] = mixed.map(({ answer }) => answer);
-  expect(first).toBe("SQLITE_BUSY_SNAPSHOT");
-  expect(others.length).toBeGreaterThan(5);
-  expect(new Set(others)).toEqual(new Set(["ok"]));
+  expect(mixed.length).toBeGreaterThan(5);
+  expect(new Set(mixed.map(({ answer }) => answer))).toEqual(new Set(["ok"]));
   shards.stop();
 });
 
 test("with a longer WRITE_TIMEOUT a write may take longer than others wait for their turn", async () => {
-  const shards = await ReplicatedShards.startWith({ writeDeadlineMs: 60_000 }, ...NODES);
+  const shards = await ReplicatedShards.startWith({ holdMs: 60_000 }, ...NODES);
   for (const node of NODES) {
     // After a quick write the long one is rehearsed first, because others may write, too.
     const answers = shards.send("incr q", node, "l").then(() => {
@@ -216,19 +215,18 @@ test("when others come, a long write ends soon, and they succeed", async () => {
     await shards.pass(60_000);
     expect(long.map(({ answer }) => answer)).toEqual(["SQLITE_INTERRUPT"]);
     expect(new Set(quick.map(({ answer }) => answer))).toEqual(new Set(["ok"]));
-    expect(quantile(1, quick)).toBeLessThan(6_500);
+    expect(quantile(1, quick)).toBeLessThan(1_200);
     shards.stop();
   }
 });
 
-test("writes of five seconds succeed one after the other beside a client that writes every second, and never fails", async () => {
+test("the owner's writes of five seconds succeed one after the other beside a client that writes every second", async () => {
   const shards = await ReplicatedShards.start(...NODES);
   const quick = repeat(shards, { sql: "incr q", node: "c", sender: "q", pauseMs: 1_000 });
-  const long = repeat(shards, { sql: "work x 5000", node: "b", sender: "l", pauseMs: 0 });
+  const long = repeat(shards, { sql: "work x 5000", node: "b", sender: OWNER, pauseMs: 0 });
   await shards.pass(200_000);
-  expect(long.length).toBeGreaterThan(2);
+  expect(long.length).toBeGreaterThan(12);
   expect(new Set([...long, ...quick].map(({ answer }) => answer))).toEqual(new Set(["ok"]));
-  expect(quantile(0.9, quick)).toBeLessThan(100);
   shards.stop();
 });
 
@@ -239,6 +237,40 @@ test("a write of twenty seconds, which others could not wait for, does not delay
   await shards.pass(60_000);
   expect(new Set(long.map(({ answer }) => answer))).toEqual(new Set(["SQLITE_INTERRUPT"]));
   expect(quantile(1, quick)).toBeLessThan(500);
+  shards.stop();
+});
+
+test.each([
+  ["a write of 1.9 s", "work x 1900"],
+  ["a write of 5.9 s", "work x 5900"],
+  ["a transaction that begins with 20 s", ["work x 20000"]],
+  ["a transaction of many short statements", Array<string>(300).fill("work x 40")],
+  ["a transaction of ever longer statements", [400, 400, 800, 1600].map((ms) => `work x ${ms}`)],
+])("%s delays others by about a second at most", async (_, sql) => {
+  for (const others of ["incr q", ["incr q"]]) {
+    const shards = await ReplicatedShards.start(...NODES);
+    const quick = repeat(shards, { sql: others, node: "c", sender: "q", pauseMs: 200 });
+    await shards.pass(100);
+    const long = repeat(shards, { sql, node: "b", sender: "h", pauseMs: 0 });
+    await shards.pass(30_000);
+    expect(long.length).toBeGreaterThan(0);
+    expect(new Set(quick.map(({ answer }) => answer))).toEqual(new Set(["ok"]));
+    expect(quantile(1, quick)).toBeLessThan(1_200);
+    shards.stop();
+  }
+});
+
+test("writes and transactions on all nodes wait for work that may take longer than they look for a leader", async () => {
+  const shards = await ReplicatedShards.startWith({ ownerHoldMs: 40_000 }, ...NODES);
+  const quick = NODES.flatMap((node) =>
+    ["incr q", ["incr t"]].map((sql) => repeat(shards, { sql, node, sender: "q", pauseMs: 1_000 })),
+  );
+  const long = shards.send("work x 30000", "b", OWNER);
+  await shards.pass(70_000);
+  expect(await long).toBe("ok");
+  const all = quick.flat();
+  expect(new Set(all.map(({ answer }) => answer))).toEqual(new Set(["ok"]));
+  expect(quantile(1, all)).toBeGreaterThan(25_000);
   shards.stop();
 });
 

@@ -224,9 +224,9 @@ export const MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: `${STORE}/leader-batches.ts`,
-        find: "if (this.#context.propose(pinned.timeMs, outcome.part, reply, refuse, isPatient)) return;",
+        find: "if (this.#context.propose(pinned.timeMs, outcome.part, reply, refuse, hold)) return;",
         replace:
-          "if (this.#context.propose(pinned.timeMs, outcome.part, reply, refuse, isPatient)) { reply(); return; }",
+          "if (this.#context.propose(pinned.timeMs, outcome.part, reply, refuse, hold)) { reply(); return; }",
       },
     ],
   },

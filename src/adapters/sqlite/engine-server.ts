@@ -40,7 +40,7 @@ export interface EngineHost {
   ): Promise<Awaited<ReturnType<EngineCalls[Name]>>>;
   /** See `ShardDatabase`. */
   isWantedElsewhere(shard: string): boolean;
-  stopLong(guardPath: string): void;
+  stopLong(shard: string, guardPath: string): void;
 }
 
 export function closedError(): MyceliumError {

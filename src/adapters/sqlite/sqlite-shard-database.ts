@@ -127,7 +127,7 @@ export class SqliteShardDatabase implements ShardDatabase {
   }
 
   stopLong(): void {
-    this.#host.stopLong(this.#options.guardPath);
+    this.#host.stopLong(this.#options.shard, this.#options.guardPath);
   }
 
   rehearse(opening: InteractiveOpening, sender: string): Promise<SqlError | null> {

@@ -78,12 +78,15 @@ export class WorkerHost implements EngineHost {
     return this.#threads.get("writer")?.isWantedElsewhere(shard) === true;
   }
 
-  stopLong(guardPath: string): void {
+  stopLong(shard: string, guardPath: string): void {
+    const writer = this.#threads.get("writer");
+    // Its statement may still wait for that of another shard, which has a time of its own.
+    if (writer?.currentShard !== shard) return;
     this.#stopLong ??= dlopen(guardPath, {
       mycelium_stop_long: { args: [], returns: FFIType.void },
     }).symbols.mycelium_stop_long;
     this.#stopLong();
-    this.#threads.get("writer")?.noteStop();
+    writer.noteStop();
   }
 
   readonly pause = (delayMs: number): Promise<void> =>
@@ -186,6 +189,10 @@ class WorkerThread {
   /** How long the current call has run, if it runs statements of clients; else 0. */
   get silentMs(): number {
     return this.#waiting[0]?.isClients === true ? this.#clock.monotonicMs() - this.#changedAtMs : 0;
+  }
+
+  get currentShard(): string | undefined {
+    return this.#waiting[0]?.shard;
   }
 
   isWantedElsewhere(shard: string): boolean {

@@ -193,7 +193,7 @@ export class HttpServer {
         unix: path,
         ...LOCAL_TIMEOUT,
         maxRequestBodySize: BODY_SIZE_MAX,
-        fetch: (request, server) => this.#answer(request, server, { local: true }),
+        fetch: (request, server) => this.#answer(request, server, { local: true, isOwner: true }),
         websocket: SOCKETS,
         error: (error) => this.#failed(error),
       });

@@ -47,7 +47,7 @@ const LENGTH_MIN = 2_048;
 const LENGTH_MAX = 262_144;
 /** A change of the schema counts as so many characters: it takes milliseconds in a schema of thousands of tables. */
 const SCHEMA_CHANGE_LENGTH = 1_024;
-/** The node stops a request for which others have waited for 6 s (WRITE_TIMEOUT), so slow nodes get smaller batches. */
+/** The node stops a request for which others have waited too long (WRITE_TIMEOUT), so slow nodes get smaller batches. */
 const SLOW_MS = 400;
 const QUICK_MS = 100;
 

@@ -316,8 +316,8 @@ export const SETTINGS = {
   writeTimeoutMs: setting(
     "WRITE_TIMEOUT",
     durationType(10, DAY_MS),
-    "6s",
-    "how long a writing statement may make others wait; while nobody waits, it has ten times as long",
+    "1s",
+    "how long a write or transaction may make others wait; `mycelium sql` on a node has 10 times as long, and while nobody waits a statement has 60 times as long",
     { shared: true },
   ),
   transactionTimeoutMs: setting(

@@ -36,6 +36,7 @@ export type {
 } from "./program.ts";
 export {
   CONTROL_DONE,
+  LONG_WRITE_ADVICE,
   numberOf,
   PROGRAM_LIMITS,
   plainProgram,

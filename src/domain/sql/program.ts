@@ -107,6 +107,12 @@ export type SqlRole = "read" | "write" | "system";
 
 // Limits for programs. Gateways, leaders and replicas share them, so that none refuses what another has accepted.
 
+/** What a client can do about a write that took too long beside others. */
+export const LONG_WRITE_ADVICE =
+  "split it. While others write, it only has WRITE_TIMEOUT (1 s by default). If it cannot be split, such as CREATE INDEX on a " +
+  "large table, run it with `mycelium sql` on a node, which has ten times as long, or while nobody else writes, or give it " +
+  "more time first: `mycelium config set WRITE_TIMEOUT=30s`";
+
 export const PROGRAM_LIMITS = {
   /** 20,000 and what clients add to a batch. More would take too much memory. */
   stepCountMax: 20_010,

@@ -1,5 +1,6 @@
 import { beforeEach, describe, expect, test } from "bun:test";
 import { PROGRAM_LIMITS } from "../../domain/sql/index.ts";
+import { OWNER } from "../../ports/index.ts";
 import { type GatewayLimits, isEndpoint } from "./index.ts";
 import { batch, CLOSE, execute, GatewayFixture, ONE } from "./testing/gateway-fixture.ts";
 
@@ -50,6 +51,16 @@ describe("tokens", () => {
     });
     expect((await node.gateway.handle(request, { local: true })).status).toBe(200);
     expect(node.sql.writes[0]?.role).toBe("write");
+  });
+
+  test("only the Unix socket writes as the node's owner, not a service or a token", async () => {
+    const body = JSON.stringify({ requests: [execute("INSERT"), CLOSE] });
+    for (const origin of [{ local: true, isOwner: true }, { local: true }]) {
+      const request = new Request("http://node/v3/pipeline", { method: "POST", body });
+      await node.gateway.handle(request, origin);
+    }
+    await node.pipeline([execute("INSERT"), CLOSE]);
+    expect(node.sql.writers.map((sender) => sender === OWNER)).toEqual([true, false, false]);
   });
 
   test("a good token is remembered until it expires, at most 5 s", async () => {

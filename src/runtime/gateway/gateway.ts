@@ -20,6 +20,7 @@ import {
   ResponseBudget,
   type StreamRequest,
 } from "../../domain/hrana/index.ts";
+import { OWNER } from "../../ports/index.ts";
 import {
   BodyReader,
   hranaErrorOf,
@@ -96,7 +97,7 @@ export class SqlGateway {
       if (typeof endpoint === "object") return new Response(endpoint.text);
       const roleNow = () => this.#authorizer.roleOf(request.headers.get("authorization"), origin);
       const role = roleNow();
-      const call = this.#callOf(request);
+      const call = this.#callOf(request, origin);
       return await this.#admit(call.sender, () =>
         endpoint === "changes"
           ? this.#changes.open(request, call.sender, roleNow)
@@ -127,7 +128,7 @@ export class SqlGateway {
    * because of a wrong header. The token comes in the client's hello.
    */
   connect(request: Request, origin: RequestOrigin): (peer: SocketPeer) => SocketSession {
-    const call = this.#callOf(request);
+    const call = this.#callOf(request, origin);
     return (peer) => this.#begin(call, origin, peer);
   }
 
@@ -203,14 +204,14 @@ export class SqlGateway {
     return () => this.#streams.turn(sender);
   }
 
-  #callOf(request: Request): Call {
+  #callOf(request: Request, { isOwner }: RequestOrigin): Call {
     const { headers } = request;
     const sender = senderOf(headers.get("authorization"));
     return {
       request,
       consistency: parseConsistency(headers.get(CONSISTENCY_HEADER)),
       ids: this.#ids.forPipeline(headers.get(REQUEST_ID_HEADER), sender),
-      sender,
+      sender: isOwner === true ? OWNER : sender,
       answers: this.#answers,
     };
   }

@@ -147,8 +147,10 @@ export function withCors(
 // Valid tokens are remembered for a few seconds, because checking a signature costs more than a small request.
 
 export interface RequestOrigin {
-  /** Whether the request came through the node's Unix socket, whose owner needs no token. */
+  /** Whether the request needs no token: it came through the node's Unix socket, or from a service. */
   readonly local: boolean;
+  /** Whether it came through that socket. */
+  readonly isOwner?: boolean;
   /** The client's IP address. PERF: only called for new tokens. */
   readonly address?: () => string;
 }

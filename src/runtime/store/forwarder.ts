@@ -49,7 +49,8 @@ export class Forwarder {
 
   /**
    * Tries the current leader once. Rejects with NOT_LEADER if the request was certainly not applied, with
-   * OUTCOME_UNKNOWN, TIMEOUT or UNREACHABLE if it may have been, with TOO_LARGE if it does not fit into a message, or
+   * OUTCOME_UNKNOWN, STILL_WAITING, TIMEOUT or UNREACHABLE if it may have been,
+   * with TOO_LARGE if it does not fit into a message, or
    * with the leader's refusal.
    */
   send(request: Request): Promise<ProgramResult> {
@@ -173,7 +174,8 @@ export class Forwarder {
       });
     } catch (error) {
       const code = errorCodeOf(error);
-      if (code === "TIMEOUT" && sender === null) this.#silence.unanswered(leader, askedMs);
+      const isUnanswered = code === "TIMEOUT" || code === "STILL_WAITING";
+      if (isUnanswered && sender === null) this.#silence.unanswered(leader, askedMs);
       // TOO_LARGE here means that the answer did not fit, so the request was carried out.
       const isLost = code === undefined || code === "TOO_LARGE";
       const failure = isLost ? unreachable(error) : error;

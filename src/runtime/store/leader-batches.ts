@@ -20,16 +20,15 @@ import { type ProgramResult, TransactionRecord } from "../../domain/sql/index.ts
 import type { BatchOutcome } from "../../ports/index.ts";
 import { BatchGathering, type Gateway } from "./batch-gathering.ts";
 import { DISK_PROBLEM, diskFull, type ShardContext } from "./shard-context.ts";
-import { unlessOthersWait } from "./transactions/long-work.ts";
-import { type LongWork, type Turn, type TurnLine, wasStopped } from "./transactions/turn-line.ts";
+import { type Hold, unlessOthersWait } from "./transactions/long-work.ts";
+import { type Turn, type TurnLine, wasStopped } from "./transactions/turn-line.ts";
+import type { LongWork } from "./transactions/writer-time.ts";
 import { type Bundle, WriteQueue, type WriteTask } from "./write-queue.ts";
 
 /**
  * More turns for a write that had enough memory in its rehearsal. In a turn, what this process does besides counts, too.
  */
 const MORE_TRIES = 3;
-/** A rehearsal may take so many times as long as the write itself, on a busy machine. */
-const REHEARSED_LONGER = 2;
 /** Failures of this machine, which are no bugs. CLOSED: the shard was closed here. */
 const KNOWN_FAILURES = new Set(["CLOSED", "DISK_FULL", "STATE_CORRUPT", "WRITER_STUCK"]);
 
@@ -129,14 +128,12 @@ export class LeaderBatches {
       sender,
       sizeBytes: task.bundle.payload.length,
       isQuick: false,
-      rehearse: () => {
+      rehearse: (time) => {
         triesLeft = MORE_TRIES;
         const [request] = requestsOfParts(partsOfTasks([task]));
         const { role, program } = present(request, "the request of a long write");
         const context = this.#context.newBatchContext();
         const record = new TransactionRecord().bytes();
-        // While others write it would be stopped after this time in any case, and they would have waited for nothing.
-        const time = { repetitionMs: 0, deadlineMs: REHEARSED_LONGER * limits.writeDeadlineMs };
         return database.rehearse({ context, role, record, program, ...time }, sender);
       },
       stopped: null,
@@ -165,16 +162,16 @@ export class LeaderBatches {
     const { term } = context.leadership;
     const pinned = context.newBatchContext();
     const alone = tasks[0]?.alone === true;
+    const hold = turn && this.#line.hold(turn);
     let outcome: BatchOutcome;
     try {
       const ran = database.runBatch(pinned, partsOfTasks(tasks), { alone, deadlineMs });
-      const othersWait = () => turn !== null && this.#line.isWaitedFor(turn);
-      outcome = await (turn === null ? ran : unlessOthersWait(context, othersWait, ran));
+      outcome = await (hold === null ? ran : unlessOthersWait(context, hold, ran));
     } catch (error) {
       return this.#failed(tasks, error);
     }
     metrics.count("mycelium_store_batches_total");
-    if (context.leads(term)) return this.#finish(tasks, pinned, outcome, deadlineMs);
+    if (context.leads(term)) return this.#finish(tasks, pinned, outcome, deadlineMs, hold);
     context.rollback();
     for (const task of tasks) task.reject(notLeader());
   }
@@ -184,6 +181,7 @@ export class LeaderBatches {
     pinned: BatchContext,
     outcome: BatchOutcome,
     deadlineMs: number,
+    hold: Hold | null,
   ): void {
     const ended = this.#sort(tasks, outcome, deadlineMs);
     if (ended.some(({ result }) => isForLackOfRoom(result))) this.#context.giveWayForRoom();
@@ -199,9 +197,7 @@ export class LeaderBatches {
       this.#context.confirmLed().then(reply, refuse);
       return;
     }
-    // Quick requests do not have to make way for others.
-    const isPatient = tasks.every(({ bundle }) => bundle.sender === null);
-    if (this.#context.propose(pinned.timeMs, outcome.part, reply, refuse, isPatient)) return;
+    if (this.#context.propose(pinned.timeMs, outcome.part, reply, refuse, hold)) return;
     this.#context.rollback();
     refuse(notLeader());
   }

@@ -24,14 +24,14 @@ export const SHARD_LIMITS = {
   cutOffMs: 2_000,
   /** Time limit for an answer of the leader. */
   forwardTimeoutMs: 5_000,
-  /**
-   * How long a writing statement may take while others wait for it, and while nobody does, and in a first attempt, after
-   * which a write is set aside.
-   */
-  writeDeadlineMs: 6_000,
+  /** How long others may wait for one turn of a client (WRITE_TIMEOUT), and for one of the node's owner. */
+  holdMs: 1_000,
+  ownerHoldMs: 10_000,
+  /** How long a writing statement may take while nobody waits for it. */
   longWriteMs: 60_000,
-  /** How much longer others may wait until a large change is in the log. */
-  loggingMs: 2_000,
+  /** So many log entries of a change are written even if others have waited enough. The largest request needs as many. */
+  loggedPartsMin: 8,
+  /** Time limit of a first attempt, after which a write is set aside. */
   quickWriteMs: 50,
   /** How long an interactive transaction may pause while writes wait: in one pause, and in total. */
   interactivePauseMs: 50,

@@ -27,12 +27,13 @@ import {
   watchProgram,
 } from "../../domain/sql/index.ts";
 import { nameOfShard } from "../../domain/system/index.ts";
-import type {
-  Consistency,
-  QueryOptions,
-  ReadOptions,
-  SqlService,
-  SqlTransaction,
+import {
+  type Consistency,
+  OWNER,
+  type QueryOptions,
+  type ReadOptions,
+  type SqlService,
+  type SqlTransaction,
 } from "../../ports/index.ts";
 import { Forwarder } from "./forwarder.ts";
 import type { ShardOptions } from "./options.ts";
@@ -71,6 +72,7 @@ export class ShardRouter implements SqlService {
     this.#requireValidator();
     if (this.#forwarder.pendingCount >= this.#options.limits.queueCountMax) throw overloaded();
     let deadlineMs = this.#search.deadlineMs();
+    const latestMs = deadlineMs + this.#options.limits.longWriteMs;
     let isLong = false;
     let uncertain = false;
     let lostCount = 0;
@@ -88,6 +90,7 @@ export class ShardRouter implements SqlService {
           deadlineMs = this.#search.deadlineMs();
           continue;
         }
+        if (code === "STILL_WAITING") deadlineMs = Math.min(this.#search.deadlineMs(), latestMs);
         // An earlier attempt may have been applied, although this one was refused.
         if (!isRetried(code)) throw uncertain ? unknownOutcome(error) : error;
         uncertain ||= mayHaveRun(error);
@@ -268,7 +271,7 @@ function beingReplaced(shard: GroupId): MyceliumError {
 
 /** An anonymous name for a sender, because tokens must not leave the node that received them. */
 export function nameOf(sender: string): string {
-  return sha256Hex(sender).slice(0, 16);
+  return sender === OWNER ? OWNER : sha256Hex(sender).slice(0, 16);
 }
 
 function overloaded(): MyceliumError {

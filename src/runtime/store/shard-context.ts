@@ -14,11 +14,13 @@ import {
   unlessRefused,
 } from "../../base/index.ts";
 import { type BatchContext, encodeBatch, type PagePart } from "../../domain/replication/index.ts";
+import { LONG_WRITE_ADVICE } from "../../domain/sql/index.ts";
 import { nameOfShard } from "../../domain/system/index.ts";
 import type { Leadership, Proposal, ShardPosition } from "../../ports/index.ts";
 import { notLeader, outcomeUnknown } from "./leader-batches.ts";
 import type { ShardOptions } from "./options.ts";
 import { READ_LOCALLY, ReadGate } from "./read-gate.ts";
+import type { Hold } from "./transactions/long-work.ts";
 
 /** A problem, with advice for people. */
 export interface StoreProblem {
@@ -46,10 +48,8 @@ interface OpenBatch {
   readonly timeMs: number;
   readonly committed: () => void;
   readonly abandoned: (error: MyceliumError) => void;
-  /** Whether others must wait for it, however long it takes. */
-  readonly isPatient: boolean;
-  /** Since when quick writes wait for it. */
-  readonly heldUpSinceMs: number | null;
+  /** Null if others must wait for it, however long it takes. */
+  readonly hold: Hold | null;
 }
 
 /** A former leader whose disk is full never reaches the index that its successor gives, so it looks whether it still leads. */
@@ -75,8 +75,7 @@ export function diskFull(): MyceliumError {
 function tooLargeBesideOthers(): MyceliumError {
   return new MyceliumError(
     "OVERLOADED",
-    "Cannot write: this changes so much at once that others had to wait for too long; nothing was changed; split it, or " +
-      "retry when nobody else writes",
+    `Cannot write: this changes so much at once that others had to wait for too long; nothing was changed; ${LONG_WRITE_ADVICE}`,
   );
 }
 
@@ -85,22 +84,17 @@ export interface LoopActions {
   readonly wake: () => void;
   /** Called when the database was found to be damaged, to have it replaced. */
   readonly onCorrupt: (reason: string) => void;
-  /** Whether quick writes wait. */
-  readonly writesWait: () => boolean;
 }
 
 export class ShardContext {
   readonly options: ShardOptions;
   readonly wake: LoopActions["wake"];
   readonly onCorrupt: LoopActions["onCorrupt"];
-  readonly #writesWait: LoopActions["writesWait"];
   readonly applied: AppliedIndex;
   readonly gate: ReadGate;
   readonly problems = new Map<string, StoreProblem>();
   leadership: Leadership = NO_LEADERSHIP;
   open: OpenBatch | null = null;
-  /** Since when others wait for the long write that is proposed next. */
-  heldUpSinceMs: number | null = null;
   /** The last entry that this leader has acknowledged. It may be applied here a moment later. */
   acknowledgedIndex: LogIndex;
   /** Time of the last batch that was applied or opened interactively. */
@@ -119,11 +113,10 @@ export class ShardContext {
   #gaveWayAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ShardOptions, position: ShardPosition, actions: LoopActions) {
-    const { onCorrupt, wake, writesWait } = actions;
+    const { onCorrupt, wake } = actions;
     this.options = options;
     this.wake = wake;
     this.onCorrupt = onCorrupt;
-    this.#writesWait = writesWait;
     const { clock } = options;
     const behind = (index: LogIndex, timeoutMs: number) =>
       new MyceliumError(
@@ -171,29 +164,22 @@ export class ShardContext {
     first: PagePart,
     committed: () => void,
     abandoned: (error: MyceliumError) => void,
-    isPatient = false,
+    hold: Hold | null,
   ): boolean {
-    const { heldUpSinceMs } = this;
-    this.heldUpSinceMs = null;
-    const begun = { part: 0, timeMs, committed, abandoned, isPatient, heldUpSinceMs };
-    return this.#proposePart(first, begun);
+    return this.#proposePart(first, { part: 0, timeMs, committed, abandoned, hold });
   }
 
   /**
    * Proposes the next part of the open batch. Abandons the batch if this node no longer leads, or if its size has held up
-   * quick writes for so long that they would soon fail.
+   * others for too long.
    */
   proposeNext(next: PagePart): void {
     const { open } = this;
     assert(open !== null, "no batch is open");
-    const { clock, limits } = this.options;
-    const nowMs = clock.monotonicMs();
-    const heldUpSinceMs = this.#writesWait() ? (open.heldUpSinceMs ?? nowMs) : null;
-    const heldUpMs = nowMs - (heldUpSinceMs ?? nowMs);
-    const heldUpMaxMs = limits.writeDeadlineMs + limits.loggingMs;
-    const isTooLarge = !open.isPatient && heldUpMs > heldUpMaxMs;
     const part = open.part + 1;
-    const isProposed = !isTooLarge && this.#proposePart(next, { ...open, part, heldUpSinceMs });
+    const isOverdue = open.hold?.isLateForLog() === true;
+    const isTooLarge = isOverdue && part >= this.options.limits.loggedPartsMin;
+    const isProposed = !isTooLarge && this.#proposePart(next, { ...open, part });
     freeBytes(next.pages);
     if (isProposed) return;
     this.open = null;

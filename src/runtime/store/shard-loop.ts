@@ -79,9 +79,10 @@ export class ShardLoop implements StateMachine {
     this.#options = options;
     const wake = () => this.#pump();
     const writesWait = () => this.#batches.waitingCount > 0;
-    this.context = new ShardContext(options, position, { wake, onCorrupt: resync, writesWait });
+    this.context = new ShardContext(options, position, { wake, onCorrupt: resync });
     this.#line = new TurnLine(options.clock, options.limits, {
       ...{ wake, writesWait },
+      isWantedElsewhere: () => options.database.isWantedElsewhere(),
       heldUp: (work) => this.#batches.heldUp(work),
     });
     this.interactive = new InteractiveHost(this.context, this.#line, writesWait);

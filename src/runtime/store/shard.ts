@@ -66,7 +66,7 @@ export class Shard {
   async handle(from: NodeId, method: string, payload: Uint8Array): Promise<Uint8Array> {
     switch (method.split("/")[2] as StoreVerb) {
       case "submit":
-        return this.#submit(from, payload, null);
+        return this.#inTime(this.#submit(from, payload, null));
       case "submit-long": {
         const { sender, bundle } = longWriteCodec.decode(payload);
         return this.#submit(from, bundle, sender);
@@ -117,6 +117,17 @@ export class Shard {
       ),
     );
     return encodeAnswers(answers);
+  }
+
+  /** Tells a gateway before its timeout that its writes still wait, so that it does not give them up behind long work. */
+  #inTime(answer: Promise<Uint8Array>): Promise<Uint8Array> {
+    const { clock, limits } = this.#options;
+    return new Promise((resolve, reject) => {
+      const timer = clock.after(limits.forwardTimeoutMs / 2, () =>
+        reject(new MyceliumError("STILL_WAITING", "Cannot write yet: the leader is busy")),
+      );
+      answer.then(resolve, reject).finally(() => timer.cancel());
+    });
   }
 
   /** Stops the shard. The caller closes the database afterwards, even if calls are still running on it. */

@@ -44,7 +44,7 @@ export class SilentLeader {
     problems.set(PROBLEM, {
       what: `shard ${nameOfShard(shard)}: its leader answers no writes`,
       why: `${leader} has been silent for ${Math.round(silentMs / 1_000)} s, although it is linked`,
-      todo: `wait if a backup is being restored there; else restart it, or, if you do not trust it, \`mycelium node remove ${leader}\``,
+      todo: `wait if a backup is being restored or a large table is being changed; else restart it, or, if you do not trust it, \`mycelium node remove ${leader}\``,
     });
   }
 }

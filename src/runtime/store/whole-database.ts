@@ -126,7 +126,7 @@ export class Replacements {
       return next.reject(error as MyceliumError);
     }
     const isProposed =
-      context.leads(term) && context.propose(pinned.timeMs, part, next.resolve, next.reject, true);
+      context.leads(term) && context.propose(pinned.timeMs, part, next.resolve, next.reject, null);
     if (isProposed) return;
     context.rollback();
     next.reject(notLeader());

@@ -5,7 +5,7 @@
 
 import type { MyceliumError, NodeId } from "../../base/index.ts";
 import type { ProgramResult } from "../../domain/sql/index.ts";
-import type { LongWork } from "./transactions/turn-line.ts";
+import type { LongWork } from "./transactions/writer-time.ts";
 
 /** Requests that a gateway has sent together. */
 export interface Bundle {

@@ -31,8 +31,8 @@ class Agent {
       MYCELIUM_PORT: String(port),
       MYCELIUM_P2P_PORT: String(peerPort),
       MYCELIUM_ADVERTISE: "127.0.0.1",
-      // Endless statements of the suite end after ten times as long.
-      MYCELIUM_WRITE_TIMEOUT: "1s",
+      // Endless statements of the suite end after 60 times as long.
+      MYCELIUM_WRITE_TIMEOUT: "250ms",
       MYCELIUM_CORS_ORIGINS: "https://app.example",
     };
   }

@@ -48,7 +48,11 @@ beforeAll(async () => {
     executable: EXECUTABLE,
     directory,
     network: await loopbackNetwork(3),
-    settings: { MYCELIUM_MDNS: "off", MYCELIUM_READ_TIMEOUT: "6s", MYCELIUM_WRITE_TIMEOUT: "1s" },
+    settings: {
+      MYCELIUM_MDNS: "off",
+      MYCELIUM_READ_TIMEOUT: "6s",
+      MYCELIUM_WRITE_TIMEOUT: "170ms",
+    },
     onDeath: () => {},
   });
   const readToken = await first().command("token", "create", "--sql", "ro", "--ttl", "never");

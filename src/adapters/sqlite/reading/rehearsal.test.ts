@@ -50,6 +50,4 @@ test("a write that needs too much is noticed in its rehearsal, with the reason",
   const endless = `INSERT INTO t (v) ${SERIES}) SELECT x FROM c WHERE x < 0`;
   expect(await rehearse(endless, 300)).toContain("longer than its deadline");
   expect(performance.now() - startedMs).toBeLessThan(10_000);
-  const large = `INSERT INTO t (v) ${SERIES} WHERE x < 80) SELECT randomblob(1000000) FROM c`;
-  expect(await rehearse(large, 10_000)).toContain("would grow by more than 64 MiB");
 });

@@ -4,7 +4,12 @@
  */
 
 import type { DatabaseSync } from "node:sqlite";
-import { type SqlError, type Statement, structureLength } from "../../../domain/sql/index.ts";
+import {
+  LONG_WRITE_ADVICE,
+  type SqlError,
+  type Statement,
+  structureLength,
+} from "../../../domain/sql/index.ts";
 import {
   SQLITE_FULL,
   SQLITE_INTERRUPT,
@@ -103,11 +108,6 @@ export const STOPPED: Readonly<Record<Shortage, SqlError>> = {
     SQLITE_FULL,
     `out of room: a sort or an index of the request needed more than ${TEMPORARY_BYTES / MIB} MiB of ` +
       "temporary files; sort fewer rows, or make an index",
-  ),
-  growth: sqlError(
-    SQLITE_FULL,
-    `the database would grow by more than ${GROWTH_BYTES_MAX / MIB} MiB, and others would wait for that: split the ` +
-      "request, or send it again when nobody else writes",
   ),
 };
 

@@ -9,7 +9,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { formatSizeBytes } from "../../../base/index.ts";
 import type { SqlError } from "../../../domain/sql/index.ts";
 import { SQLITE_FULL, sqlError } from "../sql-error.ts";
-import { GROWTH_BYTES_MAX, NO_NUMBER_LEFT, STOPPED } from "../statements/statement-room.ts";
+import { NO_NUMBER_LEFT } from "../statements/statement-room.ts";
 import type { WriterOptions } from "./writer-engine.ts";
 
 const CHECKED_EVERY_MS = 500;
@@ -23,23 +23,21 @@ export class DiskReserve {
   readonly #reserveBytes: number;
   readonly #sizeMaxBytes: number;
   readonly #pageSizeBytes: number;
-  readonly #isRehearsal: boolean;
   #checkedAtMs = Number.NEGATIVE_INFINITY;
   #freeBytes = 0;
 
-  constructor(db: DatabaseSync, { isRehearsal, path, reserveBytes, sizeMaxBytes }: WriterOptions) {
+  constructor(db: DatabaseSync, { path, reserveBytes, sizeMaxBytes }: WriterOptions) {
     this.#db = db;
     this.#directory = dirname(path);
     this.#reserveBytes = reserveBytes;
     this.#sizeMaxBytes = sizeMaxBytes ?? Number.POSITIVE_INFINITY;
     this.#pageSizeBytes = pragmaNumber(db, "page_size");
-    this.#isRehearsal = isRehearsal === true;
   }
 
   /** PERF: reads the free space at most twice a second. */
   isLow(): boolean {
     const isLimited = this.#reserveBytes > 0 || this.#sizeMaxBytes < Number.POSITIVE_INFINITY;
-    if (!isLimited && !this.#isRehearsal) return false;
+    if (!isLimited) return false;
     const nowMs = performance.now();
     if (nowMs - this.#checkedAtMs >= CHECKED_EVERY_MS) {
       this.#checkedAtMs = nowMs;
@@ -57,7 +55,6 @@ export class DiskReserve {
         `database or disk is full: this service may have ${formatSizeBytes(this.#sizeMaxBytes)} (SERVICES_DISK); delete some rows`,
       );
     }
-    if (this.#growthBytes === GROWTH_BYTES_MAX) return STOPPED.growth;
     return sqlError(
       SQLITE_FULL,
       `database or disk is full: ${formatSizeBytes(this.#look())} are free and ` +
@@ -79,8 +76,7 @@ export class DiskReserve {
 
   /** By how much the database may grow now. */
   get #growthBytes(): number {
-    const roomBytes = Math.max(0, this.#freeBytes - this.#reserveBytes) / COPIES_PER_PAGE;
-    return this.#isRehearsal ? Math.min(roomBytes, GROWTH_BYTES_MAX) : roomBytes;
+    return Math.max(0, this.#freeBytes - this.#reserveBytes) / COPIES_PER_PAGE;
   }
 
   get #pageCountMax(): number {

@@ -106,6 +106,48 @@ test("a shard's long write notices that clients of other shards wait, but not th
   await host.close();
 }, 30_000);
 
+test("a shard whose write waits for the thread does not stop that of another shard", async () => {
+  const host = new WorkerHost(CLOCK);
+  const { db } = await filled(10, host);
+  const options = { shard: asGroupId("b.2"), directory: freshDirectory(), guardPath: GUARD_PATH };
+  const other = new SqliteShardDatabase(host, options);
+  await other.open();
+  const long = sql(
+    `INSERT INTO t (b) SELECT count(*) FROM (${SERIES} WHERE x < 500000) SELECT x FROM c)`,
+  );
+  const writing = db.runBatch(context(), partsOf(long), { alone: true, deadlineMs: 600_000 });
+  const stopping = setInterval(() => other.stopLong(), 1);
+  const { outcomes } = await writing.finally(() => clearInterval(stopping));
+  expect(outcomes[0]?.kind).toBe("applied");
+  await host.close();
+}, 30_000);
+
+test("expressions that SQLite would put into each other until its stack is used up are refused", async () => {
+  const host = new WorkerHost(CLOCK);
+  const { db } = await filled(1, host);
+  const run = async (text: string) => {
+    const options = { alone: true, deadlineMs: 60_000 };
+    const { outcomes } = await db.runBatch(context(), partsOf(sql(text)), options);
+    await db.rollback();
+    return brief(outcomes[0]?.result.steps ?? []);
+  };
+  const chain = (link: (i: number) => string) => Array.from({ length: 34 }, (_, i) => link(i));
+  const deep = "+1".repeat(900);
+  const parts = chain((i) => `v${i + 1} AS (SELECT a${deep} a FROM v${i})`);
+  const columns = chain((i) => `c${i + 1} AS (c${i}${deep})`);
+  for (const text of [
+    `WITH v0 AS (SELECT a FROM t), ${parts} INSERT INTO t (b) SELECT a FROM v34`,
+    `CREATE TABLE g (c0, ${columns})`,
+  ]) {
+    expect(await run(text)).toEqual(["SQLITE_TOOBIG"]);
+  }
+  // The deepest that SQLite allows by its own limits.
+  for (const select of [`a${"+1".repeat(995)} FROM t`, `1${" UNION SELECT 1".repeat(499)}`]) {
+    expect(await run(`INSERT INTO t (b) SELECT ${select}`)).toEqual([1]);
+  }
+  await host.close();
+}, 60_000);
+
 test("a write that hangs is given up soon after it was told to end", async () => {
   const host = new WorkerHost(CLOCK);
   const { db } = await filled(10, host);

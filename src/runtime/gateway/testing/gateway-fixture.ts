@@ -27,6 +27,7 @@ const OK: StepOutcome = {
 class ScriptedSql implements SqlService {
   readonly calls: string[] = [];
   readonly writes: SqlRequest[] = [];
+  readonly writers: (string | undefined)[] = [];
   readonly reads: ReadOptions[] = [];
   openCount = 0;
   failWith: ErrorCode | null = null;
@@ -39,7 +40,8 @@ class ScriptedSql implements SqlService {
   /** Called when a program has arrived. */
   arrived: () => void = () => {};
 
-  async write(request: SqlRequest): Promise<ProgramResult> {
+  async write(request: SqlRequest, sender?: string): Promise<ProgramResult> {
+    this.writers.push(sender);
     this.writes.push(request);
     return await this.#answer("write", request.program, !this.staysOpen);
   }

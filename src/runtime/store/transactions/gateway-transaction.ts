@@ -298,15 +298,17 @@ export class RemoteLane implements TransactionLane {
   }
 
   async step(step: TransactionStep): Promise<TransactionAnswer> {
-    const { retryMs, forwardTimeoutMs, writeDeadlineMs } = this.#options.limits;
+    const { retryMs, forwardTimeoutMs, longWriteMs } = this.#options.limits;
     // A new turn takes longer: the transaction is rehearsed, waits for it, and is run again from its beginning.
-    const openMs = step.opening === null ? 0 : retryMs + 2 * writeDeadlineMs + step.deadlineMs;
+    const openMs = step.opening === null ? 0 : retryMs + 2 * longWriteMs;
     const timeoutMs = openMs + step.deadlineMs + forwardTimeoutMs;
     return decodeTxAnswer(await this.#call("tx-step", encodeTxStep(step), timeoutMs));
   }
 
   async seal(id: string): Promise<void> {
-    await this.#call("tx-seal", encodeCbor({ id }), this.#options.limits.retryMs);
+    const { longWriteMs, retryMs } = this.#options.limits;
+    // A large change takes long to reach the log.
+    await this.#call("tx-seal", encodeCbor({ id }), retryMs + longWriteMs);
   }
 
   async close(id: string): Promise<void> {

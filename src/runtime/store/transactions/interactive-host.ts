@@ -5,11 +5,12 @@
 
 import { errorCodeOf, MyceliumError, type NodeId, present } from "../../../base/index.ts";
 import type { PagePart } from "../../../domain/replication/index.ts";
-import type { InteractiveAnswer, InteractiveOpening, NoRepetition } from "../../../ports/index.ts";
+import { LONG_WRITE_ADVICE } from "../../../domain/sql/index.ts";
+import type { InteractiveAnswer, NoRepetition } from "../../../ports/index.ts";
 import { notLeader } from "../leader-batches.ts";
 import type { Opening, TransactionAnswer, TransactionStep } from "../rpc.ts";
 import { CLOCK_OFF_MAX_MS, type ShardContext } from "../shard-context.ts";
-import { InteractiveLane, type InteractiveSession } from "./interactive-lane.ts";
+import { holdOf, InteractiveLane, type InteractiveSession } from "./interactive-lane.ts";
 import { unlessOthersWait } from "./long-work.ts";
 import { locked, type TurnLine, wasStopped } from "./turn-line.ts";
 
@@ -58,16 +59,22 @@ export class InteractiveHost {
     const { database } = this.#context.options;
     this.#lane.use(session);
     const leftMs = this.#line.nextMaxMs(session, session.workMs);
+    const hold = holdOf(session);
     let workMs = 0;
     try {
       const answer = await this.#onDatabase(session, () =>
-        this.#patiently(session, database.stepInteractive(program, Math.min(deadlineMs, leftMs))),
+        unlessOthersWait(
+          this.#context,
+          hold,
+          database.stepInteractive(program, Math.min(deadlineMs, leftMs)),
+        ),
       );
       workMs = answer.workMs;
-      if (wasStopped(answer.result)) {
-        this.#line.doubt(session);
+      // Another turn helps if this one was short, or if pauses have used up its time.
+      const hadLess = leftMs < deadlineMs || hold.leftMs() <= 0;
+      if (wasStopped(answer.result) && hadLess && session.workMs + workMs < hold.maxMs) {
         session.workMs += workMs;
-        if (leftMs < deadlineMs) this.#setAside(session);
+        this.#setAside(session);
       }
       if (this.#lane.current !== session) throw setAside();
       return answerIn(session, answer);
@@ -142,6 +149,7 @@ export class InteractiveHost {
       isQuick: true,
       ...{ rehearse: null, stopped: null },
       heldUpBy: null,
+      hold: null,
       run: async () => {
         const answer = await this.#open(session);
         if (answer !== null) resolve(answer);
@@ -175,29 +183,33 @@ export class InteractiveHost {
     const { record, step } = present(session.beginning, "the beginning of a turn");
     const startedMs = clock.monotonicMs();
     const maxMs = this.#line.maxMs(session);
-    const opening = (limitMs: number): InteractiveOpening => ({
-      ...{ context: pinned, role, record, program: step.program },
-      repetitionMs: Math.min(limits.writeDeadlineMs, limitMs),
-      deadlineMs: Math.min(step.deadlineMs, limitMs),
-    });
+    const opening = { context: pinned, role, record, program: step.program };
+    session.hold = this.#line.hold(session);
     let answer: InteractiveAnswer | NoRepetition;
     try {
-      answer = await this.#patiently(session, database.beginInteractive(opening(maxMs)));
+      const begun = database.beginInteractive({
+        ...opening,
+        repetitionMs: Math.min(limits.longWriteMs, maxMs),
+        deadlineMs: Math.min(step.deadlineMs, maxMs),
+      });
+      answer = await unlessOthersWait(context, session.hold, begun);
     } catch (error) {
       this.#line.refuse(session, this.#refusalOf(error));
       return null;
     }
-    session.rehearse = () => database.rehearse(opening(Number.POSITIVE_INFINITY), session.sender);
-    if (isQuick && maxMs < limits.writeDeadlineMs && isUnfinished(answer)) {
+    if (isQuick && Number.isFinite(maxMs) && isUnfinished(answer)) {
       // Its time was too short, so it waits for a longer turn.
       this.#line.time.stopped(maxMs);
       session.isQuick = false;
+      session.rehearse = (time) => database.rehearse({ ...opening, ...time }, session.sender);
       context.rollback();
       this.#line.rehearse(session);
       return null;
     }
     if (typeof answer === "string") {
-      void this.#line.conflict(session, conflict(answer));
+      this.#line.conflict(session, conflict(answer));
+      // Others have waited for the repetition all the same.
+      this.#line.ended(session, clock.monotonicMs() - startedMs);
       return null;
     }
     if (!context.leads(term) || !this.#line.leave(session)) {
@@ -216,13 +228,6 @@ export class InteractiveHost {
     const granted = answerIn(session, { ...answer, result });
     this.#lane.pause(session, answer.workMs);
     return granted;
-  }
-
-  #patiently<T>(session: InteractiveSession, work: Promise<T>): Promise<T> {
-    const othersWait = () => this.#line.isWaitedFor(session);
-    const { current, heldUpSinceMs } = this.#lane;
-    const sinceMs = current === session ? heldUpSinceMs : null;
-    return unlessOthersWait(this.#context, othersWait, work, sinceMs);
   }
 
   #session(author: NodeId, id: string, isEnded: boolean): InteractiveSession {
@@ -255,7 +260,8 @@ export class InteractiveHost {
   /** Proposes the open transaction to the log. Resolves when it is committed. */
   #propose(session: InteractiveSession, timeMs: number, part: PagePart): Promise<void> {
     return new Promise<void>((resolve, reject) => {
-      if (!this.#context.propose(timeMs, part, resolve, reject)) return reject(notLeader());
+      const hold = holdOf(session);
+      if (!this.#context.propose(timeMs, part, resolve, reject, hold)) return reject(notLeader());
       this.#release(session);
     });
   }
@@ -304,10 +310,10 @@ function setAside(): MyceliumError {
 }
 
 export function conflict(why: NoRepetition): MyceliumError {
-  const found =
+  const message =
     why === "changed"
-      ? "others changed what this transaction had read"
-      : "others had to write, and this transaction has done too much to wait for it or to repeat it";
-  const message = `database is locked: ${found}; it was rolled back: run it again from its BEGIN`;
+      ? "database is locked: others changed what this transaction had read; it was rolled back: run it again from its BEGIN"
+      : "database is locked: others had to write, and this transaction has done too much to wait for it or to repeat it; it " +
+        `was rolled back: run it again from its BEGIN, or ${LONG_WRITE_ADVICE}`;
   return new MyceliumError("CONFLICT", message);
 }

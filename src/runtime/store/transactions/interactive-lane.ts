@@ -4,12 +4,13 @@
  * another turn (`TurnLine`). DESIGN.md ("Interactive transactions") explains the rules.
  */
 
-import type { NodeId } from "../../../base/index.ts";
+import { type NodeId, present } from "../../../base/index.ts";
 import type { BatchContext } from "../../../domain/replication/index.ts";
 import type { SqlRole } from "../../../domain/sql/index.ts";
 import type { Clock, Timer } from "../../../ports/index.ts";
 import type { ShardLimits } from "../options.ts";
 import type { TransactionStep } from "../rpc.ts";
+import type { Hold } from "./long-work.ts";
 import type { Turn } from "./turn-line.ts";
 
 /** Longest pause of a transaction while others wait, if pauses were in vain lately. */
@@ -18,8 +19,6 @@ const SHORT_PAUSE_MS = 5;
 const LATEST_SHARE = 0.1;
 /** After a pause in vain, only short pauses are allowed for this many times its length. */
 const IMPATIENCE_FACTOR = 20;
-/** All pauses of a turn while others wait, if its client has lost a transaction before. */
-const LOST_PAUSES_MS = 2_000;
 /**
  * Longest pause while nobody waits. Generous, because clients on busy machines are slow and not every transaction can
  * be repeated.
@@ -33,6 +32,8 @@ export interface InteractiveSession extends Turn {
   readonly role: SqlRole;
   /** Its statements of earlier turns and the first ones of this turn; null once they have run, because they may be long. */
   beginning: { readonly record: Uint8Array; readonly step: TransactionStep } | null;
+  /** Counts from when it gets the writer; null before. */
+  hold: Hold | null;
   /** Null before its first turn. */
   context: BatchContext | null;
   /** Whether its COMMIT or ROLLBACK has run, so that it only waits for its gateway to seal it. */
@@ -63,7 +64,6 @@ export class InteractiveLane {
   #timer: Timer | null = null;
   /** Since when other transactions or writes wait for the current one. */
   #wantedSinceMs: number | null = null;
-  #heldUpSinceMs: number | null = null;
   #impatientUntilMs = Number.NEGATIVE_INFINITY;
   /** The same for clients that have lost a transaction. */
   #strictUntilMs = Number.NEGATIVE_INFINITY;
@@ -84,15 +84,12 @@ export class InteractiveLane {
   grant(session: InteractiveSession, sinceMs: number, isWanted: boolean): void {
     this.#current = session;
     this.#wantedSinceMs = isWanted ? sinceMs : null;
-    this.#heldUpSinceMs = this.#actions.writesWait() ? sinceMs : null;
   }
 
   /** Another request waits for the current transaction. */
   wanted(): void {
     if (this.#current === null) return;
-    const nowMs = this.#clock.monotonicMs();
-    this.#wantedSinceMs ??= nowMs;
-    if (this.#actions.writesWait()) this.#heldUpSinceMs ??= nowMs;
+    this.#wantedSinceMs ??= this.#clock.monotonicMs();
     this.#watchPause();
   }
 
@@ -112,7 +109,7 @@ export class InteractiveLane {
     if (session.workMs > this.#limits.quickWriteMs) session.isQuick = false;
     session.usedAtMs = this.#clock.monotonicMs();
     if (this.#current !== session) return;
-    const isOver = session.isGivenUp || (!session.isEnded && this.#isOverdue());
+    const isOver = session.isGivenUp || (!session.isEnded && holdOf(session).leftMs() <= 0);
     if (isOver) this.#actions.setAside(session);
     else this.#watchPause();
   }
@@ -130,17 +127,6 @@ export class InteractiveLane {
     return tookMs;
   }
 
-  /** Since when writes wait for the current transaction. */
-  get heldUpSinceMs(): number | null {
-    return this.#heldUpSinceMs;
-  }
-
-  /** Whether the turn must end now so that waiting writes still succeed. */
-  #isOverdue(): boolean {
-    if (this.#heldUpSinceMs === null) return false;
-    return this.#clock.monotonicMs() - this.#heldUpSinceMs > this.#limits.writeDeadlineMs;
-  }
-
   /** Milliseconds that others have waited for the client since its last answer. */
   #vainMs(session: InteractiveSession): number {
     if (this.#wantedSinceMs === null) return 0;
@@ -151,8 +137,12 @@ export class InteractiveLane {
     this.#timer?.cancel();
     const session = this.#current;
     if (session === null || session.isBusy) return;
-    const endMs = session.usedAtMs + this.#pauseMaxMs(session);
-    const delayMs = Math.max(0, endMs - this.#clock.monotonicMs());
+    const pauseLeftMs = session.usedAtMs + this.#pauseMaxMs(session) - this.#clock.monotonicMs();
+    const isLimited = this.#wantedSinceMs !== null && !session.isEnded;
+    const delayMs = Math.max(
+      0,
+      isLimited ? Math.min(pauseLeftMs, holdOf(session).leftMs()) : pauseLeftMs,
+    );
     this.#timer = this.#clock.after(delayMs, () => this.#actions.setAside(session));
   }
 
@@ -163,8 +153,8 @@ export class InteractiveLane {
     if (session.isEnded) return interactivePausesMs;
     // Waiting as long as a repetition would take costs at most twice as much as the better choice.
     const pauseMs = Math.max(this.#patienceMs(session), session.workMs);
-    const pausesMs = session.hasLost ? LOST_PAUSES_MS : interactivePausesMs;
-    const leftMs = Math.max(pausesMs, session.workMs) - session.pausedMs;
+    if (session.hasLost) return pauseMs;
+    const leftMs = Math.max(interactivePausesMs, session.workMs) - session.pausedMs;
     return Math.min(pauseMs, Math.max(0, leftMs));
   }
 
@@ -189,4 +179,8 @@ export class InteractiveLane {
     if (session.hasLost) this.#strictUntilMs = untilMs;
     else this.#impatientUntilMs = untilMs;
   }
+}
+
+export function holdOf({ hold }: InteractiveSession): Hold {
+  return present(hold, "the hold of a turn that has the writer");
 }

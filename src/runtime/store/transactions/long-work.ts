@@ -1,41 +1,59 @@
-/** Long statements on the leader's writer: they may go on while nobody waits for them. */
+/** Long work on the leader's writer: it may go on while nobody waits for it, and then for a limited time. */
 
+import type { Clock } from "../../../ports/index.ts";
 import type { ShardContext } from "../shard-context.ts";
 
 /** Time between looks at who waits. */
-const LOOK_MS = 100;
-/** A statement may make others wait for so long, however long they have waited for earlier ones. */
-const STATEMENT_MS = 2_000;
+const LOOK_MS = 50;
 
-/**
- * Awaits statements that run on the writer. Once others have waited for `writeDeadlineMs`, or when this node no longer leads,
- * they are stopped. `heldUpSinceMs` says since when others had been waiting already.
- */
+/** How long others have waited for one turn: for its statements, for the pauses of its client, and for the log. */
+export class Hold {
+  readonly maxMs: number;
+  readonly #loggedMaxMs: number;
+  readonly #clock: Clock;
+  readonly #othersWait: () => boolean;
+  #sinceMs: number | null = null;
+
+  /** Statements and pauses end after `maxMs`, and its change must be in the log after `loggedMaxMs`. */
+  constructor(clock: Clock, maxMs: number, loggedMaxMs: number, othersWait: () => boolean) {
+    this.maxMs = maxMs;
+    this.#loggedMaxMs = loggedMaxMs;
+    this.#clock = clock;
+    this.#othersWait = othersWait;
+  }
+
+  leftMs(): number {
+    return this.maxMs - this.#waitedMs();
+  }
+
+  isLateForLog(): boolean {
+    return this.#waitedMs() >= this.#loggedMaxMs;
+  }
+
+  /** Counts from the first call that finds others waiting. */
+  #waitedMs(): number {
+    const nowMs = this.#clock.monotonicMs();
+    this.#sinceMs = this.#othersWait() ? (this.#sinceMs ?? nowMs) : null;
+    return nowMs - (this.#sinceMs ?? nowMs);
+  }
+}
+
+/** Awaits statements that run on the writer. Stops them when others have waited enough, or this node no longer leads. */
 export async function unlessOthersWait<T>(
   context: ShardContext,
-  othersWait: () => boolean,
+  hold: Hold,
   work: Promise<T>,
-  heldUpSinceMs: number | null = null,
 ): Promise<T> {
-  const { clock, database, limits } = context.options;
+  const { clock, database } = context.options;
   const { term } = context.leadership;
-  const startedMs = clock.monotonicMs();
-  let sinceMs = heldUpSinceMs;
   const look = (): void => {
-    const nowMs = clock.monotonicMs();
-    sinceMs = othersWait() || database.isWantedElsewhere() ? (sinceMs ?? nowMs) : null;
-    const endMs = Math.max(
-      (sinceMs ?? nowMs) + limits.writeDeadlineMs,
-      startedMs + Math.min(STATEMENT_MS, limits.writeDeadlineMs),
-    );
-    if (nowMs >= endMs || !context.leads(term)) database.stopLong();
+    if (hold.leftMs() <= 0 || !context.leads(term)) database.stopLong();
     timer = clock.after(LOOK_MS, look);
   };
   let timer = clock.after(LOOK_MS, look);
   try {
     return await work;
   } finally {
-    context.heldUpSinceMs = sinceMs;
     timer.cancel();
   }
 }

@@ -3,10 +3,12 @@
  * turns, all waiting quick writes get a batch. DESIGN.md ("Who has the writer") explains the rules.
  */
 
-import { MyceliumError, SpentTime, unlessRefused } from "../../../base/index.ts";
+import { MyceliumError, unlessRefused } from "../../../base/index.ts";
 import type { ProgramResult, SqlError } from "../../../domain/sql/index.ts";
-import type { Clock, Timer } from "../../../ports/index.ts";
+import { type Clock, type InteractiveOpening, OWNER, type Timer } from "../../../ports/index.ts";
 import type { ShardLimits } from "../options.ts";
+import { Hold } from "./long-work.ts";
+import { type LongWork, WriterTime } from "./writer-time.ts";
 
 /** After a shorter turn no time is reserved for others. */
 const REST_MIN_MS = 10;
@@ -16,10 +18,14 @@ const GAP_SHARE = 0.2;
 /** Time between checks whether a client may use the writer again. */
 const SENDERS_CHECK_MS = 500;
 const REMEMBERED_MAX = 1_000;
-/** The measure of these rules: a long turn that others hardly mind. */
-const FAIR_MS = 2_000;
+/** What happened no longer ago than this probably happens again soon. */
+const LATELY_MS = 4_000;
 /** Time for a turn that was stopped in its rehearsal: its client gets the error, and others hardly wait. */
 const STOPPED_MS = 1;
+/** A rehearsal may take so many times as long as the write itself, on a busy machine. */
+const REHEARSED_LONGER = 2;
+/** The owner's change has so many times its hold to reach the log. Those who wait give up after six times as long. */
+const OWNER_LOGGED_LONGER = 4;
 
 export interface Turn {
   /** The client to which its time is charged. */
@@ -31,7 +37,7 @@ export interface Turn {
    * For a long turn: runs it beside the writer, without effect, and resolves with the error if it was stopped. Null if that
    * is not needed, or was done.
    */
-  rehearse: (() => Promise<SqlError | null>) | null;
+  rehearse: ((time: RehearsalTime) => Promise<SqlError | null>) | null;
   /** Why it was stopped in its rehearsal. */
   stopped: SqlError | null;
   heldUpBy: LongWork | null;
@@ -39,6 +45,8 @@ export interface Turn {
   readonly run: () => Promise<void>;
   readonly refuse: (error: MyceliumError) => void;
 }
+
+type RehearsalTime = Pick<InteractiveOpening, "repetitionMs" | "deadlineMs">;
 
 /** Time that is reserved for others: it ends at `untilMs`, or earlier if no request arrives for `gapMs`. */
 interface Rest {
@@ -50,6 +58,8 @@ interface LineActions {
   /** Wakes the shard loop, because a turn may start. */
   readonly wake: () => void;
   readonly writesWait: () => boolean;
+  /** Whether clients of other shards wait for the writer's thread. */
+  readonly isWantedElsewhere: () => boolean;
   /** Notes that all waiting requests were delayed by this work. */
   readonly heldUp: (work: LongWork) => void;
 }
@@ -63,8 +73,6 @@ export class TurnLine {
   readonly #waiting = new Map<Turn, { readonly sinceMs: number; timer: Timer }>();
   /** Those of them that run beside the writer first. */
   readonly #rehearsing = new Set<Turn>();
-  /** By client: whether long statements are known to end; false if one has not ended yet. */
-  readonly #isTrusted = new Map<string, boolean>();
   /** By client: when one of its transactions last ended with a conflict. */
   readonly #lostAtMs = new Map<string, number>();
   /** When a quick request was last served. */
@@ -96,7 +104,7 @@ export class TurnLine {
   }
 
   /**
-   * Adds a turn. Throws OVERLOADED if the queue is full; a turn that could not start within `retryMs` is refused with
+   * Adds a turn. Throws OVERLOADED if the queue is full; a turn that could not start within `longWriteMs` is refused with
    * it, too. The caller must wake the shard loop.
    */
   enter(turn: Turn): void {
@@ -111,10 +119,9 @@ export class TurnLine {
     this.#sizeBytes += turn.sizeBytes;
   }
 
-  /** Refuses a turn that has waited too long, without its rehearsal. Long work may wait for longer. */
+  /** Refuses a turn that has waited too long, without its rehearsal. */
   #patience(turn: Turn, waitedMs: number): Timer {
-    const { longWriteMs, retryMs } = this.#limits;
-    return this.#clock.after((turn.isQuick ? retryMs : longWriteMs) - waitedMs, () => {
+    return this.#clock.after(this.#limits.longWriteMs - waitedMs, () => {
       if (!this.#rehearsing.has(turn)) this.refuse(turn, this.#lateness(turn));
     });
   }
@@ -129,14 +136,16 @@ export class TurnLine {
   }
 
   /**
-   * If others write, a long turn is rehearsed before it gets the writer, so that a statement that does not end delays
-   * nobody else. Returns whether that has begun.
+   * If others write, a long turn is rehearsed before it gets the writer, so that one which would be stopped
+   * delays nobody else. Returns whether that has begun.
    */
   rehearse(turn: Turn): boolean {
     if (turn.rehearse === null || !this.#isShared) return false;
     this.#rehearsing.add(turn);
     const startedMs = this.#clock.monotonicMs();
-    const run = unlessRefused(turn.rehearse(), (error) => {
+    const repetitionMs = this.#holdMs(turn);
+    const time = { repetitionMs, deadlineMs: REHEARSED_LONGER * repetitionMs };
+    const run = unlessRefused(turn.rehearse(time), (error) => {
       // After other refusals its turn shows what is wrong.
       if (error.code === "OVERLOADED") this.refuse(turn, error);
     });
@@ -185,47 +194,39 @@ export class TurnLine {
     if (turn.stopped !== null) return STOPPED_MS;
     const isFree =
       !turn.isQuick ||
-      (this.time.mayHold(turn.sender) && !this.#isShared && !this.isWaitedFor(turn));
+      (this.time.mayHold(turn.sender) && !this.#isShared && !this.#isWaitedFor(turn));
     return isFree ? Number.POSITIVE_INFINITY : this.time.quickMs;
   }
 
-  /**
-   * How long the next statement may take in a turn that has worked for `workMs`. A longer one gets another turn after a
-   * rehearsal. Since that repeats the work, as much time again is worth a try.
-   */
+  /** How long the next statement may take in a turn that has worked for `workMs`. */
   nextMaxMs(turn: Turn, workMs: number): number {
-    if (turn.isQuick && !this.time.mayHold(turn.sender))
-      return Math.max(1, this.time.quickMs - workMs);
-    const isFree = this.#isTrusted.get(turn.sender) || (!this.#isShared && !this.isWaitedFor(turn));
-    if (isFree) return Number.POSITIVE_INFINITY;
-    return Math.max(this.#limits.interactivePausesMs, workMs);
+    if (!turn.isQuick || this.time.mayHold(turn.sender)) return Number.POSITIVE_INFINITY;
+    return Math.max(1, this.time.quickMs - workMs);
   }
 
-  /** Notes that a statement of this client took too long within its turn. */
-  doubt({ sender }: Turn): void {
-    if (this.#isTrusted.size >= REMEMBERED_MAX) this.#isTrusted.clear();
-    this.#isTrusted.set(sender, false);
+  /** Call when a turn gets the writer. */
+  hold(turn: Turn): Hold {
+    const othersWait = () => this.#isWaitedFor(turn) || this.#actions.isWantedElsewhere();
+    const maxMs = this.#holdMs(turn);
+    const loggedMaxMs = turn.sender === OWNER ? OWNER_LOGGED_LONGER * maxMs : maxMs;
+    return new Hold(this.#clock, maxMs, loggedMaxMs, othersWait);
   }
 
-  /**
-   * Call when a transaction cannot be repeated, with what its client is told. If that is because of a
-   * long statement, it is rehearsed. If it ends, the next transaction of this client may keep its turn.
-   */
-  async conflict(turn: Turn, error: MyceliumError): Promise<void> {
+  #holdMs({ sender }: Turn): number {
+    return sender === OWNER ? this.#limits.ownerHoldMs : this.#limits.holdMs;
+  }
+
+  /** Call when a transaction cannot be repeated, with what its client is told. */
+  conflict(turn: Turn, error: MyceliumError): void {
     if (this.#lostAtMs.size >= REMEMBERED_MAX) this.#lostAtMs.clear();
     this.#lostAtMs.set(turn.sender, this.#clock.monotonicMs());
-    if (turn.rehearse !== null && this.#isTrusted.get(turn.sender) === false) {
-      this.#rehearsing.add(turn);
-      const ended = turn.rehearse().then((stopped) => stopped === null);
-      if (await unlessRefused(ended)) this.#isTrusted.set(turn.sender, true);
-    }
     this.refuse(turn, error);
   }
 
   /** Whether this client has just lost a transaction to others, and now probably tries it again. */
   hasLost({ sender }: Turn): boolean {
     const lostAtMs = this.#lostAtMs.get(sender) ?? Number.NEGATIVE_INFINITY;
-    return this.#clock.monotonicMs() - lostAtMs <= 2 * FAIR_MS;
+    return this.#clock.monotonicMs() - lostAtMs <= LATELY_MS;
   }
 
   /** A quick write was served. */
@@ -243,7 +244,7 @@ export class TurnLine {
     const nowMs = this.#clock.monotonicMs();
     const isShort = tookMs <= this.#limits.quickWriteMs;
     if (isShort || this.#actions.writesWait()) this.#quickAtMs = nowMs;
-    const lengthMs = tookMs > REST_MIN_MS ? tookMs : 0;
+    const lengthMs = tookMs > REST_MIN_MS ? Math.min(tookMs, this.#limits.ownerHoldMs) : 0;
     const rest = { untilMs: nowMs + lengthMs, gapMs: Math.max(GAP_MS, GAP_SHARE * lengthMs) };
     if (turn.isQuick) this.#rest = rest;
     else {
@@ -273,11 +274,11 @@ export class TurnLine {
   /** Whether a quick request waits, or probably comes while a long turn lasts. */
   get #isShared(): boolean {
     const unservedMs = this.#clock.monotonicMs() - this.#servedAtMs;
-    return unservedMs <= 2 * FAIR_MS || this.#actions.writesWait();
+    return unservedMs <= LATELY_MS || this.#actions.writesWait();
   }
 
   /** Whether others wait for the writer now. */
-  isWaitedFor(turn: Turn): boolean {
+  #isWaitedFor(turn: Turn): boolean {
     return this.count > (this.#waiting.has(turn) ? 1 : 0) || this.#actions.writesWait();
   }
 
@@ -311,82 +312,6 @@ export class TurnLine {
 export function locked(why: string): MyceliumError {
   const message = `Cannot write now: database is locked: ${why}; retry later`;
   return new MyceliumError("OVERLOADED", message);
-}
-
-// How long each client has made others wait for the writer.
-
-/**
- * If first attempts that are stopped take more than this share of the writer's time, their time limit is reduced to a
- * fifth.
- */
-const STOPPED_SHARE = 0.1;
-const STOPPED_MS_MAX = 200;
-const STRICTNESS = 5;
-/** Share of all time for which one client may use the writer with long writes while others wait. */
-const SENDER_SHARE = 0.05;
-/** The most that a client can be charged with. Then its next long write waits for less than a minute. */
-const CHARGED_MS_MAX = 3_500;
-/** Number of clients that are remembered; the oldest is dropped. */
-const SENDERS_MAX = 1_000;
-
-/** A long turn with the writer. */
-export interface LongWork {
-  readonly sender: string;
-  readonly tookMs: number;
-  isCharged: boolean;
-}
-
-class WriterTime {
-  readonly #clock: Clock;
-  readonly #limits: ShardLimits;
-  readonly #stopped = new SpentTime(STOPPED_SHARE);
-  /** By client, the last one charged at the end. */
-  readonly #senders = new Map<string, SpentTime>();
-
-  constructor(clock: Clock, limits: ShardLimits) {
-    this.#clock = clock;
-    this.#limits = limits;
-  }
-
-  /** Time limit for first attempts of any client, in milliseconds. */
-  get quickMs(): number {
-    const { quickWriteMs } = this.#limits;
-    const isStrict = this.#stopped.ms(this.#clock.monotonicMs()) > STOPPED_MS_MAX;
-    return isStrict ? quickWriteMs / STRICTNESS : quickWriteMs;
-  }
-
-  /** A first attempt was stopped after `quickMs`. */
-  stopped(quickMs: number): void {
-    this.#stopped.add(quickMs, this.#clock.monotonicMs());
-  }
-
-  /** How long others had to wait for a client recently, in milliseconds. */
-  spentMs(sender: string): number {
-    return this.#senders.get(sender)?.ms(this.#clock.monotonicMs()) ?? 0;
-  }
-
-  mayHold(sender: string): boolean {
-    return this.spentMs(sender) <= FAIR_MS / 2;
-  }
-
-  /**
-   * Charges a client for long work that delayed quick requests. A request that arrives during the work waits for half
-   * of it on average, so work of half the length costs others a quarter and is charged accordingly.
-   */
-  charge(work: LongWork): void {
-    if (work.isCharged) return;
-    work.isCharged = true;
-    const spent = this.#senders.get(work.sender) ?? new SpentTime(SENDER_SHARE);
-    const leftMs = CHARGED_MS_MAX - this.spentMs(work.sender);
-    spent.add(Math.min(work.tookMs ** 2 / FAIR_MS, leftMs), this.#clock.monotonicMs());
-    this.#senders.delete(work.sender);
-    this.#senders.set(work.sender, spent);
-    if (this.#senders.size <= SENDERS_MAX) return;
-    for (const oldest of this.#senders.keys()) {
-      this.#senders.delete(oldest);
-      return;
-    }
-  }
 }
 
 const STOPPED = ["SQLITE_INTERRUPT", "SQLITE_NOMEM"];
