@@ -193,6 +193,19 @@ test("a write may take long while nobody waits for it, alone or in a transaction
   shards.stop();
 });
 
+test("a client's own quick write does not keep its next one from taking long", async () => {
+  const shards = await ReplicatedShards.start(...NODES);
+  for (const send of [
+    () => shards.send("work x 30000", "b", "l"),
+    () => shards.transact(["work x 30000"], "b", "l"),
+  ]) {
+    const answer = shards.send("incr q", "b", "l").then(send);
+    await shards.pass(40_000);
+    expect(await answer).toBe("ok");
+  }
+  shards.stop();
+});
+
 test("a write that the leader has set aside has all its time again", async () => {
   const shards = await ReplicatedShards.startWith({ retryMs: 20 }, ...NODES);
   for (const node of NODES) {

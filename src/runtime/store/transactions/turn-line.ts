@@ -151,7 +151,9 @@ export class TurnLine {
     });
     turn.rehearse = null;
     void run.then((stopped) => {
-      turn.stopped = stopped;
+      // If nobody has written meanwhile, the last quick write was probably this client's own, as in a migration.
+      const isAlone = this.#servedAtMs <= startedMs && !this.#actions.writesWait();
+      turn.stopped = isAlone && stopped?.code === "SQLITE_INTERRUPT" ? null : stopped;
       this.#rehearsing.delete(turn);
       const waiting = this.#waiting.get(turn);
       if (waiting !== undefined) {
