@@ -196,11 +196,11 @@ test("a write may take long while nobody waits for it, alone or in a transaction
 test("a client's own quick write does not keep its next one from taking long", async () => {
   const shards = await ReplicatedShards.start(...NODES);
   for (const send of [
-    () => shards.send("work x 30000", "b", "l"),
-    () => shards.transact(["work x 30000"], "b", "l"),
+    () => shards.send("work x 59000", "b", "l"),
+    () => shards.transact(["work x 59000"], "b", "l"),
   ]) {
     const answer = shards.send("incr q", "b", "l").then(send);
-    await shards.pass(40_000);
+    await shards.pass(70_000);
     expect(await answer).toBe("ok");
   }
   shards.stop();

@@ -32,7 +32,7 @@ class Agent {
       MYCELIUM_P2P_PORT: String(peerPort),
       MYCELIUM_ADVERTISE: "127.0.0.1",
       // Endless statements of the suite end after 60 times as long.
-      MYCELIUM_WRITE_TIMEOUT: "250ms",
+      MYCELIUM_WRITE_TIMEOUT: "200ms",
       MYCELIUM_CORS_ORIGINS: "https://app.example",
     };
   }

@@ -200,10 +200,9 @@ export class InteractiveHost {
     if (isQuick && Number.isFinite(maxMs) && isUnfinished(answer)) {
       // Its time was too short, so it waits for a longer turn.
       this.#line.time.stopped(maxMs);
-      session.isQuick = false;
       session.rehearse = (time) => database.rehearse({ ...opening, ...time }, session.sender);
       context.rollback();
-      this.#line.rehearse(session);
+      this.#line.putBack(session);
       return null;
     }
     if (typeof answer === "string") {

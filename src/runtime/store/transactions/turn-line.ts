@@ -188,7 +188,19 @@ export class TurnLine {
     while (turn !== null && this.rehearse(turn)) turn = this.#next();
     if (turn === null) this.#watch();
     this.#hadTurn = turn !== null && (!this.#hadTurn || !this.#actions.writesWait());
-    return this.#hadTurn ? turn : null;
+    if (turn === null || !this.#hadTurn) return null;
+    // A transaction stays in the queue while its first statement runs, but it is not late any more.
+    this.#waiting.get(turn)?.timer.cancel();
+    return turn;
+  }
+
+  /** Call when the time of a turn that was taken was too short. It keeps its place, and waits for a long one. */
+  putBack(turn: Turn): void {
+    const waiting = this.#waiting.get(turn);
+    if (waiting === undefined) return;
+    turn.isQuick = false;
+    waiting.timer = this.#patience(turn, 0);
+    this.rehearse(turn);
   }
 
   /** How long a turn may use the writer now, in milliseconds. */
