@@ -119,7 +119,7 @@ export class Acts implements Component {
     const { clock, logger } = this.#parts;
     const { address, by, details, refusal } = act;
     const atMs = clock.wallMs();
-    const number = Math.max(atMs, (this.#acts.at(-1)?.number ?? 0) + 1);
+    const number = Math.max(atMs, this.lastNumber + 1);
     this.#acts.push({ number, atMs, ...act });
     if (this.#acts.length > KEPT_MAX) {
       // Refused requests cost nothing, and could push out what somebody wants to hide.

@@ -1,6 +1,7 @@
 /**
  * A Raft group on this node: the replica, its state machine, and the callers that wait for them. It calls `wake` when
- * there is something to do, and `Consensus` then collects from it once per turn.
+ * there is something to do, and `Consensus` then collects from it once per turn. Over 400 lines, so that everything that
+ * can change a replica is in one place.
  */
 
 import {

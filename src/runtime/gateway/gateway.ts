@@ -20,6 +20,7 @@ import {
   ResponseBudget,
   type StreamRequest,
 } from "../../domain/hrana/index.ts";
+import { OWNER } from "../../ports/index.ts";
 import {
   BodyReader,
   hranaErrorOf,
@@ -97,7 +98,7 @@ export class SqlGateway {
       const header = request.headers.get("authorization");
       const roleNow = () => this.#authorizer.roleOf(header, origin);
       const role = roleNow();
-      const call = this.#callOf(request, roleNow);
+      const call = this.#callOf(request, origin, roleNow);
       return await this.#admit(call.sender, () =>
         endpoint === "changes"
           ? this.#changes.open(request, call.sender, roleNow)
@@ -129,7 +130,7 @@ export class SqlGateway {
    */
   connect(request: Request, origin: RequestOrigin): (peer: SocketPeer) => SocketSession {
     // The session checks the token that its client has sent last.
-    const call = this.#callOf(request, () => {});
+    const call = this.#callOf(request, origin, () => {});
     return (peer) => this.#begin(call, origin, peer);
   }
 
@@ -209,14 +210,14 @@ export class SqlGateway {
     return () => this.#streams.turn(sender);
   }
 
-  #callOf(request: Request, checkToken: Call["checkToken"]): Call {
+  #callOf(request: Request, { isOwner }: RequestOrigin, checkToken: Call["checkToken"]): Call {
     const { headers } = request;
     const sender = senderOf(headers.get("authorization"));
     return {
       request,
       consistency: parseConsistency(headers.get(CONSISTENCY_HEADER)),
       ids: this.#ids.forPipeline(headers.get(REQUEST_ID_HEADER), sender),
-      sender,
+      sender: isOwner === true ? OWNER : sender,
       checkToken,
       answers: this.#answers,
     };
