@@ -98,7 +98,7 @@ export class Admission implements Component {
     },
   };
 
-  /** Checks the token of a client that wants to run SQL; `forOperators`: on the database of a service. */
+  /** Checks the token of a client that wants to run SQL. `forOperators` is set for the database of a service. */
   authorize(token: string, addressOf: () => string, forOperators = false): Authorization {
     const found = this.#claimsOf(token, addressOf);
     if ("why" in found) {
@@ -157,7 +157,7 @@ export class Admission implements Component {
     return issuer === grant.member || tierOf(issuer) < tierOf(grant.member);
   }
 
-  /** What a token allows: signed by a validator of this network, not expired, not revoked. Else why it is refused. */
+  /** Returns a token's claims if a validator of this network signed it and it is neither expired nor revoked; otherwise the refusal. */
   #claimsOf(token: string, addressOf: () => string): SqlTokenClaims | Refused {
     const { clock, members, state, system } = this.#parts;
     const nowMs = clock.monotonicMs();
@@ -221,8 +221,8 @@ export class Admission implements Component {
 }
 
 /**
- * When a new token ends, in Unix milliseconds; infinite for never. That is not later than the token `maker` with which it is made.
- * Throws FORBIDDEN if more was asked for: a program would else lose its database earlier than its owner thinks.
+ * Returns when a new token expires, in Unix milliseconds; infinite for never. It cannot outlive the token `maker` with which it is made.
+ * Throws FORBIDDEN if a longer life was asked for, because a program would otherwise lose access earlier than its owner expects.
  */
 function endOf(
   { ttlMs, mayEndSooner = ttlMs === undefined }: Lifetime,

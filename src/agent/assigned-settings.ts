@@ -34,7 +34,7 @@ const STARTS_MAX = 2;
  */
 const CHANGES_MAX = 12;
 const HOUR_MS = 3_600_000;
-/** Of all nodes together; the oldest are forgotten. */
+/** This many changes are remembered for all nodes together; the oldest are forgotten. */
 const CHANGES_KEPT = 1_000;
 /**
  * The managers tell one node after the other. If a hostile validator tells all at once, they must not all start again at once: each waits

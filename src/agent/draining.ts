@@ -51,7 +51,7 @@ export class Draining implements Component {
     });
   }
 
-  /** What others cannot do without the node. */
+  /** Returns the duties of a node that other nodes cannot take over yet. */
   async dutiesOf(node: NodeId): Promise<Duties> {
     const { chunks, members, raft, services, shards, system } = this.#parts;
     const records = raft.consensus.groupStatus(SYSTEM);
@@ -73,7 +73,7 @@ export class Draining implements Component {
     };
   }
 
-  /** What the node does in a group that others cannot do yet; null if there is nothing. */
+  /** Describes the node's duty in a group that others cannot take over yet; null if it has none. */
   #dutyIn(what: string, group: Group | null, node: NodeId, isHolder: boolean): string | null {
     const { links, self } = this.#parts;
     if (group === null) return `${what} cannot be reached`;

@@ -29,7 +29,7 @@ import { Place } from "./presence.ts";
 
 /** A member is reported as away after this time without a link. */
 const UNSEEN_NOTICE_MS = 5_000;
-/** Further members that are away are only counted: a status has room for a hundred problems, and each name takes a search. */
+/** Only this many absent members are named, and the rest are counted: a status holds 100 problems, and each name takes a search. */
 const AWAY_NOTICES_MAX = 10;
 
 export type LinksParts = Needs<"clock" | "logger" | "metrics" | "roster" | "liveness" | "node"> &

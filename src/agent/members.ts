@@ -92,7 +92,10 @@ export class Members implements Component, Rights {
     return admission;
   }
 
-  /** Who was refused may be the leader, without whom this node's list stays behind. It will dial again. */
+  /**
+   * Asks linked validators whether a refused node is a member. It may be the leader, without which this node's list stays outdated.
+   * The refused node will dial again.
+   */
   async #askAbout(refused: NodeId): Promise<void> {
     if (this.#isAsking || this.#system?.isCurrent !== false) return;
     this.#isAsking = true;

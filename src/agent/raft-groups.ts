@@ -24,7 +24,7 @@ import type { Needs } from "./node-ports.ts";
 import { forgottenReason, noteForgotten } from "./state/node-state.ts";
 
 const CONTEXT_MAX = 2 ** 32;
-/** What to do without a quorum, so no command here may need one. */
+/** Advice for a lost quorum. It must not name a command that needs a quorum. */
 const QUORUM_LOST_TODO =
   "start the missing nodes, or mend the network between them; if they are gone for good, `mycelium recover` goes on " +
   "without them";
@@ -238,7 +238,7 @@ export class RaftGroups implements Component {
   }
 }
 
-/** What to do about a lost shard while the others work. `mycelium recover` does not help then. */
+/** Advice for a shard that is lost while the others work. `mycelium recover` does not help then. */
 function shardLostTodo(group: GroupId): string {
   const name = nameOfShard(group);
   return (

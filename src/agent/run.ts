@@ -101,7 +101,7 @@ export async function runAgent(options: RunOptions): Promise<number> {
   }
 }
 
-/** What this process needs to run its node. */
+/** Everything that this process needs to run its node. */
 interface NodeOwner extends Loaded {
   readonly options: RunOptions;
   readonly directory: StateDirectory;

@@ -34,7 +34,7 @@ export class RunningNode {
   /** By channel and method. No objects: in those a hostile name such as "valueOf" finds a function, too. */
   readonly #receivers = new Map<string, NonNullable<Component["receives"]>[string]>();
   readonly #answerers = new Map<string, AnswerNode>();
-  /** What the requests of each node have taken. */
+  /** The time that this node has spent on answering each other node. */
   readonly #answering = new Map<NodeId, SpentTime>();
   #phase: NodeState = "discovery";
 

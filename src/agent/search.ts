@@ -28,9 +28,8 @@ const RECORD_COUNT_MAX = 1_024;
 /** In a network of more than MAX_PEERS members, each node keeps this many links with members that do not vote. */
 const NEIGHBOURS = 3;
 /**
- * A node is lost if it has had neither a leader nor links with a quorum for so long. It then seeks the others by gossip, too, and
- * doubles its links, and again each time as long has passed, up to LOST_PEERS_MAX. The remaining nodes of a lost quorum have to
- * find each other.
+ * A node is lost if it has had neither a leader nor links with a quorum for this long. It then also seeks the others by gossip, and
+ * doubles its links after each such period, up to LOST_PEERS_MAX. That is how the remaining nodes of a lost quorum find each other.
  */
 const LOST_MS = 10_000;
 /**
@@ -63,7 +62,7 @@ export class Search implements Component {
   #ledAtMs: number;
   /** The leaders that another node has named, while this one lacks one. */
   #namedLeaders: readonly NodeId[] = [];
-  /** This node's addresses when no member was away for the last time. Null until the network is large. */
+  /** This node's addresses at the last time when all members were present. Null until the network is large. */
   #knownAddresses: string | null;
   #isStopped = false;
 
@@ -255,7 +254,7 @@ export class Search implements Component {
     return byAge.slice(0, voterCount(byAge.length, config)).map(({ id }) => id);
   }
 
-  /** 0 unless this node is lost; then it grows. Precise to a few seconds, because it is only measured when this is called. */
+  /** The number of periods for which this node has been lost; 0 if it is not. It is only measured on calls, so it may be seconds off. */
   #lostPeriods(): number {
     const { clock, consensus, links } = this.#parts;
     const nowMs = clock.monotonicMs();

@@ -18,7 +18,7 @@ const PROOF_WINDOW_MINUTES = 60;
 /** Times for PROFILE=wan, five times those of a LAN. */
 const WAN_PINGS: Partial<LinkLimits> = { pingIntervalMs: 2_500, pingTimeoutMs: 5_000 };
 
-/** How many times WRITE_TIMEOUT others wait for the node's owner, and a statement may take while nobody waits. */
+/** Multiples of WRITE_TIMEOUT: how long others wait for the node's owner, and how long a statement may take while nobody waits. */
 const OWNER_FACTOR = 10;
 const LONG_FACTOR = 60;
 const DAY_MS = 86_400_000;

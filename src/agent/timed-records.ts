@@ -1,7 +1,6 @@
 /**
- * What the leader of shard `system` changes in its records when time has passed: drained nodes are taken back, and the copies of
- * shards that a node has are given to others if it stays away. Votes and files follow without a record (`decideReplicas`,
- * `FileKeeper`).
+ * Changes that the leader of shard `system` makes to its records when time has passed: drained nodes are taken back, and the shard copies
+ * of a node that stays away are given to others. Votes and files follow without a record (`decideReplicas`, `FileKeeper`).
  */
 
 import { formatDurationMs, type NodeId, unlessRefused } from "../base/index.ts";
@@ -59,7 +58,7 @@ export class TimedRecords {
     return null;
   }
 
-  /** What became of the work of nodes that stay away. */
+  /** Reports the validators that stay away, and whether others have taken over their work. */
   problems(): readonly Problem[] {
     const { config, links } = this.#parts;
     const isReplaced = ({ drainedUntilMs, id, role }: Member) =>

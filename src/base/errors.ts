@@ -100,7 +100,7 @@ export function present<T>(value: T | undefined | null, what: string): T {
   return value;
 }
 
-/** For the `default` of a switch that covers every case. */
+/** Call this in the `default` of a switch that covers every case. */
 export function unreachable(value: never): never {
   throw new InvariantError(`unreachable case: ${String(value)}`);
 }
@@ -124,7 +124,7 @@ export async function unlessRefused<T>(
   }
 }
 
-/** What `read` returns; null if it throws MALFORMED, after a call of `refused`. */
+/** Returns the result of `read`. If that throws MALFORMED, this calls `refused` and returns null. */
 export function unlessMalformed<T>(read: () => T, refused = () => {}): T | null {
   try {
     return read();

@@ -46,7 +46,7 @@ export function shortId(id: string): string {
   return id.length <= SHORT_ID_LENGTH ? id : `…${id.slice(-SHORT_ID_LENGTH)}`;
 }
 
-/** What people call a node: its name, or the end of its id if it has none or shares it with another one. */
+/** Returns a node's name for messages, or the end of its id if it has no name or shares it with another node. */
 export function calledNode(
   id: string,
   all: readonly { readonly id: string; readonly name: string }[],

@@ -96,7 +96,7 @@ export function decodeRequest(
   return { request: new Request(url, { method, headers, signal }), socket };
 }
 
-/** `givenUp` is called if its body is not read to the end. */
+/** Encodes a response. `givenUp` is called if its body is not read to the end. */
 export async function encodeAnswer(
   answer: Response,
   bodies: OpenBodies,
@@ -174,8 +174,8 @@ export class OpenBodies {
   }
 
   /**
-   * What is there of a body at once. `rest` names what follows; empty if that is all. `ended` is called once that was read or given up.
-   * Throws MALFORMED if it breaks off.
+   * Reads the part of a body that is available at once. `rest` names the remainder, and is empty if there is none. `ended` is called once
+   * the remainder was read or given up. Throws MALFORMED if the body breaks off.
    */
   async begin(
     body: ReadableStream | null,

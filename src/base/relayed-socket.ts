@@ -11,8 +11,8 @@ const SIZE_FIELD_BYTES = 4;
 const HEAD_SIZE_BYTES = 5;
 const MESSAGE_SIZE_BYTES_MAX = 16 * 1_048_576;
 /**
- * What the readers of all sockets of this process may leave unread. A socket is closed when it has more than it leaves free, so one
- * alone gets half. A little is always allowed.
+ * Limit for unread data in all sockets of this process. A socket is closed when it holds more than it leaves free, so one alone gets half.
+ * A small amount is always allowed.
  */
 const ALL_UNREAD_SIZE_BYTES_MAX = 32 * 1_048_576;
 const LITTLE_SIZE_BYTES = 262_144;

@@ -1,4 +1,4 @@
-/** What callers wait for at a replica: a leader of its group, and a log index that is applied. */
+/** Lets callers wait at a replica until its group has a leader, or until a log index is applied. */
 
 import { errorCodeOf, MyceliumError } from "./errors.ts";
 import type { LogIndex, NodeId } from "./ids.ts";

@@ -15,7 +15,7 @@ export interface ArgDef {
   readonly required?: boolean;
   /** One letter. */
   readonly alias?: string;
-  /** What help shows as the value. A flag whose hint ends in "..." may be repeated; its values are joined with commas. */
+  /** The placeholder for the value in help. A flag whose hint ends in "..." may be repeated; its values are joined with commas. */
   readonly valueHint?: string;
   /** The values of an `enum`; words that a `count` or `duration` also takes. */
   readonly options?: readonly string[];
@@ -128,7 +128,7 @@ function checkFlag(
   flags.set(name, before === undefined ? text : `${before},${text}`);
 }
 
-/** What may be meant by an unknown flag: also `-csv` and `-header` as sqlite3 has them, and joined flags such as `-fn`. */
+/** Suggests a flag for an unknown one. It also recognises sqlite3's `-csv` and `-header`, and joined flags such as `-fn`. */
 function hintAt(spelled: string, known: readonly (readonly [string, ArgDef])[]): string {
   const word = spelled.replace(/^-+/, "");
   const [mode] =

@@ -44,7 +44,9 @@ interface SourceMap {
   readonly sources: readonly string[];
 }
 
-/** So that errors name the lines of the author's files. PERF: without the files' text, which a service's memory would hold. */
+/**
+ * Builds the source map comment, so that errors name the author's lines. PERF: it omits the sources, which a service would keep in memory.
+ */
 function linesComment(map: SourceMap, directory: string): string {
   const sources = map.sources.map((path) => relative(directory, resolve(path)));
   const json = JSON.stringify({ ...map, sources, sourcesContent: sources.map(() => "") });

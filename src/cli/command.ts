@@ -1,4 +1,4 @@
-/** What a command consists of: its arguments, its texts for help and shell completion, and its action. */
+/** The definition of a command: its arguments, its texts for help and shell completion, and its action. */
 
 import { errorCodeOf } from "../base/index.ts";
 import type { LocalClient } from "../client/index.ts";
@@ -26,11 +26,11 @@ export interface Context {
   readonly rawArgs: readonly string[];
 }
 
-/** What a command has to say at its end: JSON for scripts, or text for people. */
+/** The result of a command: JSON for scripts, or text for people. */
 export interface Outcome {
   readonly json: unknown;
   readonly text: string | readonly string[];
-  /** For people, on standard error: what to know or to do next. */
+  /** Hints for people on what to know or do next. They are printed to standard error. */
   readonly hints?: readonly string[];
   /** Exit status; 0 by default. */
   readonly status?: number;

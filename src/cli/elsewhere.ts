@@ -107,7 +107,7 @@ function withAdvice(terminal: Terminal, { url }: RemoteNode): Terminal {
 
 let scratch: string | null = null;
 
-/** For the temporary files of this process, which others keep in the state directory of their node. */
+/** Returns a directory for the temporary files of a command that cannot use a node's state directory. It is removed at exit. */
 export function scratchDirectory(): string {
   if (scratch !== null) return scratch;
   const made = mkdtempSync(join(tmpdir(), "mycelium-"));

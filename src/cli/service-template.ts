@@ -1,4 +1,4 @@
-/** What `mycelium service new` writes. The types are those of `adapters/services/environment.ts`, without libSQL's package. */
+/** The files that `mycelium service new` writes. The types are those of `adapters/services/environment.ts`, without libSQL's package. */
 
 export const SERVICE_MODULE = `import type { Environment } from "./mycelium.d.ts";
 
@@ -47,7 +47,7 @@ interface Database {
   transaction(mode?: Mode): Promise<Transaction>;
   /** Several statements in one text. */
   executeMultiple(sql: string): Promise<void>;
-  /** As batch(), without checks of foreign keys. */
+  /** Works like batch(), but does not check foreign keys. */
   migrate(statements: Statement[]): Promise<Result[]>;
   sync(): Promise<any>;
   reconnect(): void;
@@ -60,7 +60,7 @@ interface Database {
 export interface Environment {
   /** The service's own database, on three nodes. */
   readonly sql: Database;
-  /** What was given with --set NAME=VALUE. */
+  /** The settings that were given with --set NAME=VALUE. */
   readonly settings: Readonly<Record<string, string>>;
   /** Changes of tables of its database, as they are committed, until the loop is left. */
   changes(tables: string | string[], since?: string): AsyncIterable<{

@@ -9,7 +9,7 @@ import { backgroundPid, startInBackground, stopInBackground } from "./background
 import { hasSystemdUnit, SYSTEM_STATE, UNIT } from "./state-directory.ts";
 
 export interface Service {
-  /** For people: "the systemd unit mycelium.service". */
+  /** Its name in messages, such as "the systemd unit mycelium.service". */
   readonly name: string;
   readonly isRunning: boolean;
   /** Resolves when the agent answers. */

@@ -106,7 +106,7 @@ export function systemTerminal(
   };
 }
 
-/** What `status --watch` begins with. */
+/** `status --watch` prints this first, to clear the terminal. */
 export const CLEAR_SCREEN = "\x1b[H\x1b[2J\x1b[3J";
 const CONTROL = /[^\P{Cc}\n\t](\[[\d;]*m)?/gu;
 

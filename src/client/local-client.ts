@@ -148,7 +148,7 @@ export class LocalClient {
   }
 }
 
-/** What to trust besides the usual authorities: the network's own, if it is the one that the token names. */
+/** Returns TLS options that also trust the network's own authority, if it is the one that the token names. */
 async function trustOf({ token, url }: RemoteNode) {
   const named = authorityOfToken(token);
   if (named === "" || !url.startsWith("https:")) return {};

@@ -151,7 +151,7 @@ export function writeFullySync(descriptor: number, bytes: Uint8Array): void {
   }
 }
 
-/** What went wrong with a file, as an expected error: "Cannot ACTION: ...". */
+/** Turns a failed file operation into an expected error: "Cannot ACTION: ...". */
 export function diskError(action: string, cause: unknown): MyceliumError {
   if (cause instanceof MyceliumError) return cause;
   const reason = systemReasonOf(cause) ?? `${reasonOf(cause)}; check the disk`;

@@ -46,7 +46,7 @@ export class Alerts {
   readonly #lease: ManagerLease;
   /** Troubles that were reported and are not over, by their keys. */
   #open = new Map<string, Trouble>();
-  /** For troubles that seem to begin or end: how many looks in a row have said so. */
+  /** Counts, for each trouble that seems to begin or end, how many checks in a row have shown that. */
   #doubts = new Map<string, number>();
 
   private constructor(node: Pick<ManagerNode, "log" | "sql">, lease: ManagerLease) {

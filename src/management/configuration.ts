@@ -29,7 +29,7 @@ const TRIAL_MS = 100_000;
 /** A node that was not seen for longer gets its settings when it is back. */
 const RESTART_MS = 30_000;
 
-/** Of nodes that keep their own values. */
+/** Limit for the notes about nodes that keep their own values. */
 const NOTES_MAX = 10;
 
 type NodeFacts = Status["node"];

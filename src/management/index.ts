@@ -13,7 +13,7 @@ import { pause } from "./pause.ts";
 import { keepAuditLog } from "./security.ts";
 import { updateNodes } from "./updates.ts";
 
-/** What the managers use of their node. */
+/** The functions of their node that the managers use. */
 export interface ManagerNode {
   /** Any request of the request table. Rejects if it is refused. */
   ask<N extends RequestName>(name: N, question: Question<N>): Promise<Answer<N>>;
@@ -44,7 +44,7 @@ const MANAGERS: Readonly<Record<string, Manager>> = {
 const LEASE = "managers";
 const RETRY_MS = 5_000;
 
-/** Runs all managers until `signal` is aborted, while this process has their lease. So there is only one of a kind. */
+/** Runs all managers while this process holds their lease, until `signal` is aborted. So each manager runs only once in the network. */
 export async function manage(node: ManagerNode, signal: AbortSignal): Promise<void> {
   await repeat(node, signal, "the managers did not get their lease", async () => {
     const taken = await node.lease(LEASE);

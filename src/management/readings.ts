@@ -1,4 +1,4 @@
-/** What the nodes say of themselves, and what happened between two such moments. */
+/** Reads the summaries of the nodes, and computes what happened between two readings. */
 
 import type { Status, Summary } from "../domain/api/index.ts";
 import type { ManagerNode } from "./index.ts";
@@ -8,7 +8,7 @@ export interface Reading extends Summary {
   readonly atMs: number;
 }
 
-/** What is recorded of a node for each minute, by the names of the columns. */
+/** The figures that are recorded for a node each minute. The names are those of the columns. */
 export interface Sample {
   readonly memory_bytes: number;
   /** Share of one processor. */

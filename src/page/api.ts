@@ -48,7 +48,7 @@ export function closeSession(): void {
   sessionStorage.removeItem(CLAIMS_KEY);
 }
 
-/** What a token says of itself; the node checks it. Null if it is none. */
+/** Reads a token's claims without checking them, which the node does. Returns null if the text is no token. */
 function sessionOf(token: string): Session | null {
   try {
     const [, claims = ""] = token.split(".");

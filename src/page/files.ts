@@ -8,7 +8,7 @@ import { ago, button, count, empty, facts, type Page, type View } from "./view.t
 
 type Held = Answer<"GET /v1/files">["files"][number];
 
-/** As `mycelium file put` has it. */
+/** The same defaults as `mycelium file put` has. */
 const HOLDER = "operator";
 const COPIES = 3;
 

@@ -1,4 +1,4 @@
-/** What is around every view: the network's state, the ways to the views, notes, questions, and who is signed in. */
+/** The frame around every view: the network's state, the navigation, notes, questions, and who is signed in. */
 
 import { PAGE_PATH } from "../domain/system/index.ts";
 import type { Session } from "./api.ts";
@@ -82,7 +82,7 @@ function header({ page, silentSinceMs }: Frame): Drawn {
   );
 }
 
-/** For the keyboard and screen readers, as after loading another page. */
+/** Moves the focus to the view's heading for keyboards and screen readers, as if another page had been loaded. */
 export function focusView(): void {
   document.querySelector<HTMLElement>("main h1")?.focus();
 }

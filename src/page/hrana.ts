@@ -2,7 +2,7 @@
 
 import type { Api } from "./api.ts";
 
-/** What Hrana 3 answers, as far as it is shown. */
+/** The parts of Hrana 3's answers that the page shows. */
 export interface Value {
   readonly type: "null" | "integer" | "float" | "text" | "blob";
   readonly value?: string | number;

@@ -25,7 +25,7 @@ interface Shared extends Problem {
   readonly nodes: readonly string[];
 }
 
-/** What is wrong on any node, each problem once, faults first. */
+/** Lists the problems of all nodes, each one once, faults first. */
 function problemsOf(network: Network): readonly Shared[] {
   const found = new Map<string, Shared>();
   for (const { node, problems } of network.said.values()) {

@@ -1,4 +1,4 @@
-/** What all views of the page have in common: who they ask, how they act, and small parts that several of them show. */
+/** Shared code of the page's views: how they ask nodes and run actions, and small parts that several of them show. */
 
 import { calledNode, formatDurationMs } from "../base/index.ts";
 import type { Status } from "../domain/api/index.ts";
@@ -7,9 +7,9 @@ import { type Child, type Drawn, h } from "./dom.ts";
 
 /** The network as its nodes describe it. */
 export interface Network {
-  /** What the node says that served this page. */
+  /** The status of the node that served this page. */
   readonly own: Status;
-  /** What each node says that can be asked, by id. */
+  /** The status of each node that can be asked, by id. */
   readonly said: ReadonlyMap<string, Status>;
 }
 

@@ -22,7 +22,7 @@ export interface ChunkOrigin {
 export interface WantedFile {
   /** The name by which other members know it. */
   readonly file: string;
-  /** For messages: "version 0.2.0". */
+  /** The file's name in messages, such as "version 0.2.0". */
   readonly what: string;
   readonly chunks: readonly Chunk[];
   readonly part: PartialFile;

@@ -48,7 +48,7 @@ export interface Component {
   membersChanged?(): void;
 
   status?(): Partial<Status> | Promise<Partial<Status>>;
-  /** What is wrong just now, why, and what to do. */
+  /** Lists the current problems, each with its cause and remedy. */
   problems?(): readonly Problem[];
   /** Called before the metrics are read: sets the gauges that are not updated elsewhere. */
   gauge?(): void;

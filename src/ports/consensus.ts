@@ -71,7 +71,7 @@ export interface StateMachine {
   installSnapshot(source: NodeId, atLeast: LogIndex): Promise<SnapshotMeta>;
 }
 
-/** What a node provides to its replica of a group. */
+/** The services that a node provides to its replica of a group. */
 export interface ReplicaHost extends Pick<Host, "clock" | "logger"> {
   readonly log: GroupLog;
   readonly peers: Peers;

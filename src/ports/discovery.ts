@@ -26,7 +26,7 @@ export interface Gossip {
 
 /** A seed: a file or an HTTPS URL outside the network that says where its nodes are. */
 export interface SeedStorage {
-  /** For people: the path or URL. */
+  /** Its name in messages: the path or URL. */
   readonly name: string;
   readonly writable: boolean;
   /** Null when there is nothing yet. Throws UNREACHABLE, TOO_LARGE. */

@@ -19,7 +19,7 @@ export interface PartialFile {
 
 export interface StoredFile {
   readonly name: string;
-  /** Of the complete file. */
+  /** The size of the complete file. */
   readonly sizeBytes: number;
   /** Disk space that it takes now. */
   readonly diskBytes: number;

@@ -40,7 +40,7 @@ export interface Metrics {
   observeSeconds(name: string, seconds: number): void;
 }
 
-/** What almost every part of a node needs. */
+/** The services that almost every part of a node needs. */
 export interface Host {
   readonly clock: Clock;
   readonly logger: Logger;

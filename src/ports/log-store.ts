@@ -8,7 +8,7 @@ import type { EntryKind, HardState, LogEntry, SnapshotMeta } from "../domain/raf
 
 export type { EntryKind, HardState, LogEntry, SnapshotMeta };
 
-/** What the disk held for one group when the log was opened. */
+/** The state of one group that was on disk when the log was opened. */
 export interface RecoveredGroup {
   readonly group: GroupId;
   readonly hardState: HardState;

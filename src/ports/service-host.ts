@@ -15,12 +15,12 @@ export interface ServiceProgram {
   readonly memoryBytes: number;
   /** Services with the same word here share a process; empty for a process of its own. */
   readonly together: string;
-  /** For the program, besides its name. */
+  /** The program is told its node and its settings, besides its name. */
   readonly node: NodeId;
   readonly settings: Readonly<Record<string, string>>;
 }
 
-/** What a process needs of the agent. */
+/** The functions that the agent provides to a service's process. */
 export interface ServiceBacking {
   /** Called with each line that the program prints. */
   readonly onLine: (line: string) => void;
@@ -42,7 +42,7 @@ export interface ServiceProcess {
   readonly wasKilled: boolean;
   /** Whether it is a thread in a shared process. */
   readonly isShared: boolean;
-  /** Whether it has ended with the shared process, or on suspicion. That is no failure of its version: a suspect starts alone next. */
+  /** Whether it was ended with the shared process, or on suspicion. That does not count as a failure; a suspect starts alone next time. */
   readonly isExcused: boolean;
   /** Rejects with CLOSED if the process ended before it answered. `tell` sends a message of another instance. */
   readonly ask: AskService;
@@ -53,7 +53,7 @@ export interface ServiceProcess {
 }
 
 export interface ServiceHost {
-  /** What this machine lacks to confine services, so that it runs none; null if it has everything. */
+  /** The reason why this machine cannot confine services and so runs none; null if it can. */
   readonly obstacle: string | null;
   start(program: ServiceProgram, backing: ServiceBacking): ServiceProcess;
 }

@@ -12,7 +12,7 @@ export interface PeerAddress {
   readonly addresses: readonly string[];
 }
 
-/** What a peer says of itself in the handshake, its key already proved. */
+/** A peer's description of itself in the handshake. Its key is already verified. */
 export interface PeerHello extends Omit<Hello, "release"> {
   readonly node: NodeId;
 }
@@ -26,7 +26,7 @@ export interface TransportHandler {
   admit(hello: PeerHello): Admission;
   linkUp(hello: PeerHello, address: string): void;
   linkDown(node: NodeId, reason: string): void;
-  /** What probes say about a node; null without any. A link needs few pings while they find it alive. */
+  /** Whether probes find a node alive; null if there are none. A link needs few pings while they find it alive. */
   isAlive?(node: NodeId): boolean | null;
   message(from: NodeId, channel: string, payload: Uint8Array): void;
   /** Answers a request. A `MyceliumError` reaches the peer with its code and message. */

@@ -139,7 +139,7 @@ class Issuer {
     if (status !== "valid") throw refused(challenges.find(({ error }) => error)?.error);
   }
 
-  /** What is at this URL, once the issuer has done its part. */
+  /** Polls this URL until its status is no longer pending or processing, and returns the answer. */
   async settled<T extends { readonly status: string }>(place: string, shape: Shape<T>): Promise<T> {
     for (let looks = 0; looks < LOOKS_MAX; looks++) {
       const { said } = await this.ask(place, null, shape);

@@ -100,8 +100,8 @@ export const webCertificates: CertificateMaker = {
 };
 
 /**
- * For which of these names a server can use an identity, when that must be renewed, and when it ends, in Unix milliseconds. Renewed
- * are also those that lack a name. Let's Encrypt wants it done when a third of the time is left.
+ * Returns the names that an identity covers, when it must be renewed, and when it expires, in Unix milliseconds. An identity that lacks a
+ * name must be renewed, too. Let's Encrypt wants renewal when a third of the lifetime is left.
  */
 export function lifeOf(identity: string, names: readonly string[]) {
   if (webCertificates.problem(identity) !== null) return { covered: [], renewMs: 0, endMs: 0 };
@@ -221,7 +221,7 @@ const PURPOSE = hex("0603551d25");
 const SERVER = hex("06082b06010505070301");
 const WANTED_EXTENSIONS = hex("06092a864886f70d01090e");
 const ECDSA_SHA256 = hex("300a06082a8648ce3d040302");
-/** What stands before a point on P-256 (SubjectPublicKeyInfo). */
+/** The DER prefix of a P-256 public key (SubjectPublicKeyInfo). */
 const PUBLIC_KEY_HEAD = hex("3059301306072a8648ce3d020106082a8648ce3d030107034200");
 const PUBLIC_KEY_SIZE_BYTES = PUBLIC_KEY_HEAD.length + 65;
 

@@ -18,7 +18,7 @@ export interface BucketAccess {
 
 /** S3's size limit for one request. */
 const SIZE_BYTES_MAX = 5 * 2 ** 30;
-/** Of an error. */
+/** Size limit for the body of an error answer. */
 const ANSWER_SIZE_BYTES_MAX = 65_536;
 const NAMES_MAX = 1_000_000;
 /** How long an upload's signature is valid, in seconds, and so how long it may take. */

@@ -47,7 +47,7 @@ export class PartFile {
     }
   }
 
-  /** As callers see it: what the disk refuses is reported as "Cannot ACTION: ...". */
+  /** Wraps this file for callers, so that disk errors are reported as "Cannot ACTION: ...". */
   partial(action: string, finish: () => Promise<void>): PartialFile {
     return {
       has: (position) => this.has(position),

@@ -29,7 +29,7 @@ const FEW_FILES = 8_192;
 const LOG_INTERVAL_MS = 10_000;
 /** In bytes above the least memory that this process had. A busy leader needs 100 MB more. */
 const MEMORY_GROWTH_MAX = 268_435_456;
-/** So few connections cannot be what fills the memory. */
+/** Up to this many connections cannot be the reason why memory is full. */
 const HARMLESS_COUNT = 16;
 /** Until the memory of ended connections is free. */
 const FREEING_MS = 1_000;

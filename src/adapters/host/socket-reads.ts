@@ -3,7 +3,7 @@
 import { dlopen, FFIType, JSCallback, ptr } from "bun:ffi";
 import { assert } from "../../base/index.ts";
 
-/** Far more than are ever open: see `CrowdWatch`. */
+/** Limit for file descriptors. `CrowdWatch` keeps the number of open ones far below it. */
 const FILE_COUNT_MAX = 65_536;
 /** Shared with the native code, which says what the numbers mean. */
 const allowances = new Int32Array(FILE_COUNT_MAX);
@@ -27,7 +27,7 @@ export function boundReads(guardPath: string): void {
   assert(done === 1, "this runtime reads sockets by another call than recv()");
 }
 
-/** The socket of a request, if it is called at once by the server's handler. */
+/** Returns the file descriptor of a request's socket. The server's handler must call this before it awaits anything. */
 export function lastReadFile(): number {
   return allowances[0] ?? 0;
 }
@@ -45,7 +45,7 @@ export class ReadLimit {
     limits.set(file, this);
   }
 
-  /** So many bytes may be read from now on. */
+  /** Lets Bun read this many bytes from now on. */
   allow(sizeBytes: number): void {
     if (limits.get(this.#file) === this) allowances[this.#file] = sizeBytes + 1;
   }
@@ -57,7 +57,7 @@ export class ReadLimit {
     allowances[this.#file] = 0;
   }
 
-  /** Has Bun close the socket in the next turn, if it still has it. */
+  /** Makes Bun close the socket in the next turn, if it is still open. */
   cut(): void {
     native?.mycelium_cut_socket(this.#file, this.#id);
   }

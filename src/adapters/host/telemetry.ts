@@ -1,7 +1,4 @@
-/**
- * What a node reports to its operators: log lines, as JSON or as text for people, and metrics. Also the clock that
- * dates them.
- */
+/** A node's reports to its operators: log lines, as JSON or as text for people, and metrics. Also the clock that dates them. */
 
 import type {
   Clock,

@@ -14,9 +14,9 @@ import {
 
 // All certificates are equal but for key and signature, so the other fields are written here as they are (DER, X.690).
 
-/** What stands before an Ed25519 public key (SubjectPublicKeyInfo). */
+/** The DER prefix of an Ed25519 public key (SubjectPublicKeyInfo). */
 const PUBLIC_KEY_HEAD = Buffer.from("302a300506032b6570032100", "hex");
-/** What stands before the seed of an Ed25519 private key (PKCS #8). */
+/** The DER prefix of the seed of an Ed25519 private key (PKCS #8). */
 const PRIVATE_KEY_HEAD = Buffer.from("302e020100300506032b657004220420", "hex");
 const ED25519 = "300506032b6570";
 const NAME = "300f310d300b06035504030c046e6f6465"; // CN=node

@@ -22,7 +22,7 @@ export interface ByteSink {
   write(bytes: Uint8Array): number;
 }
 
-/** What went over one connection so far. */
+/** Counters for the traffic of one connection so far. */
 export type TrafficCounts = ReturnType<typeof noTraffic>;
 
 export function noTraffic() {

@@ -13,7 +13,7 @@ export interface LinkOptions extends Host {
   readonly port: number;
   /** 32 bytes each. Links are opened with the first key and accepted with any. Read for each handshake. */
   readonly isolationKeys: () => readonly Uint8Array[];
-  /** What this node tells its peers about itself. Read for each handshake. */
+  /** Returns this node's description of itself for its peers. It is called for each handshake. */
   readonly hello: () => Omit<Hello, "wallMs">;
   readonly random: Random;
   readonly limits?: Partial<LinkLimits>;

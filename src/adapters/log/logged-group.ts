@@ -11,8 +11,8 @@ import type { PositionList } from "./segment-table.ts";
 import type { GroupMetadata, StreamPosition } from "./vote-file.ts";
 
 /**
- * What a cached entry costs besides its payload. The first collection of garbage that finds it makes it old, and then it stays for
- * a minute. So only some eight are cached: what followers need in the next moment.
+ * The memory that a cached entry is charged besides its payload. An entry that survives one garbage collection stays in memory for a
+ * minute. So the charge is high, and only about eight entries are cached: those that followers need next.
  */
 const ENTRY_OVERHEAD_BYTES = 262_144;
 

@@ -112,9 +112,8 @@ function readSegment(scan: LogScan, found: FoundSegment, next: SegmentHead | und
 }
 
 /**
- * What a process wrote before it was killed, or before a sync failed, may only be in the kernel's memory. Others will rely
- * on these entries and votes, so they are made durable first. They are written again, because after a failed sync the
- * next one reports success without having written anything.
+ * Makes recovered entries and votes durable before others rely on them. After a kill or a failed sync they may only be in the kernel's
+ * memory. They are written again, because after a failed sync the next one reports success without having written anything.
  */
 function writeAgain(file: DiskFile, bytes: Uint8Array, from: number, end: number): void {
   if (from < end) file.write(bytes.subarray(from, end), from);

@@ -44,7 +44,7 @@ export interface SegmentLogOptions {
 }
 
 const SEGMENT_BYTES = 8 << 20;
-/** Of the newest entries, in memory: what followers and this replica are just about to need. */
+/** Size of the cache for the newest entries, which followers and this replica will need next. */
 const CACHE_BYTES = 2 << 20;
 /** Size limit of a batch, unless it has only one operation. */
 const BATCH_BYTES_MAX = 4 << 20;

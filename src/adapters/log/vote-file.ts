@@ -1,6 +1,6 @@
 /**
- * What the log must know besides entries: terms, votes, snapshots. Written whole, with a sequence number, to the
- * vote file and into the stream, so that damage to either loses nothing.
+ * The log's metadata: terms, votes and snapshots. It is written whole, with a sequence number, to the vote file and into the stream, so
+ * that damage to either loses nothing.
  */
 
 import {
@@ -78,7 +78,7 @@ export class VoteFile {
   readonly #file: DiskFile;
   /** The slot that holds the newest metadata: never the next one to be written. */
   #newestSlot: number;
-  /** What the file held when opened; null when it is new. */
+  /** The content of the file when it was opened; null if the file is new. */
   readonly found: LogMetadata | null;
 
   private constructor(file: DiskFile, found: LogMetadata | null, newestSlot: number) {

@@ -21,7 +21,7 @@ import { fromFirst, type Origin } from "./origin.ts";
 const READ_SIZE = 1_024 * 1_024;
 
 export interface WantedFile {
-  /** For messages. */
+  /** The file's name in messages. */
   readonly name: string;
   readonly file: TargetFile;
   readonly digest: TargetDigest;

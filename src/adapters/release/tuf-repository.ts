@@ -150,7 +150,7 @@ export function missing(path: string, origin: Origin): never {
   );
 }
 
-/** For files from this node's disk: an outdated or damaged one counts as missing. */
+/** Returns null if `read` fails a TUF check, so that an outdated or damaged file on this node's disk counts as missing. */
 export function unlessInvalid<T>(read: () => T): T | null {
   try {
     return read();

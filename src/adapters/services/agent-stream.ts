@@ -1,13 +1,13 @@
-/** The stream to the agent, as a process for services has it. */
+/** The service's end of the stream between its process and the agent. */
 
 import { Pipe, type Serve } from "./pipe.ts";
 
-/** A file descriptor. */
+/** The file descriptor of that stream. */
 export const AGENT_STREAM = 3;
-/** Garbage is collected when so much has passed: on its own Bun lets large files fill the service's memory first. */
+/** Garbage is collected after this many bytes, because Bun on its own lets large files fill the service's memory first. */
 const COLLECT_EVERY_BYTES = 4 * 1_048_576;
 
-/** Returns a function that is to be called with all that passes, and collects garbage now and then. */
+/** Returns a function that counts the bytes of the stream, and collects garbage now and then. */
 export function garbageCollector(): (passed: Uint8Array) => void {
   let passedBytes = 0;
   return ({ length }) => {
@@ -24,7 +24,7 @@ export async function serveAgent(open: (ask: Serve) => Serve): Promise<void> {
   process.on("SIGINT", () => {});
   const closed = Promise.withResolvers<void>();
   const count = garbageCollector();
-  /** PERF: not joined, because many answers at once would be copied again with each one. */
+  /** PERF: the parts are not joined, because many answers at once would be copied again with each one. */
   const unsent: Uint8Array[] = [];
   const pipe: Pipe = new Pipe(
     (bytes) => {

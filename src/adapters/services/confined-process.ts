@@ -22,12 +22,12 @@ const STATUS_OUT_OF_MEMORY = 81;
 const STATUS_UNCONFINED = 82;
 /** Freed memory goes back to the system at once. */
 const ENVIRONMENT = { MIMALLOC_PURGE_DELAY: "0" };
-/** The first is for native/confine.h. PERF: to compile code costs each thread 0.3 MB even if it is idle, so it is only interpreted. */
+/** The first variable is for native/confine.h. PERF: the compiler costs each thread 0.3 MB even when idle, so code is only interpreted. */
 const SHARED_ENVIRONMENT = { MYCELIUM_SHARED: "1", BUN_JSC_useJIT: "0" };
 export const LOOK_MS = 5_000;
-/** The process counts its memory at other moments than the agent. */
+/** The agent tolerates this factor above the limit, because the process counts its memory at other moments. */
 const MEMORY_TOLERANCE = 1.25;
-/** Each busy thread gets a third of the time that the agent's gets: with many of them the node would hardly answer. */
+/** Each busy thread gets a third of the processor time of the agent's thread, so with many of them the node would hardly answer. */
 export const THREADS_MAX = 100;
 /** Longer lines are cut into several. */
 const LINE_SIZE_BYTES_MAX = 4_096;
@@ -37,7 +37,7 @@ const REQUESTS_SHARE = 0.5;
 const LINES_SHARE = 0.05;
 /** A process that leaves more unread, or asks for more at once, is ended, because it would fill the agent's memory. */
 export const UNREAD_SIZE_BYTES_MAX = 67_108_864;
-/** Garbage is collected when so much has passed: on its own Bun lets it fill some hundred megabytes first. */
+/** Garbage is collected after this many bytes, because Bun on its own lets it grow to some hundred megabytes first. */
 const COLLECT_EVERY_BYTES = 16 * 1_048_576;
 
 export interface Confinement {
@@ -50,11 +50,11 @@ export interface Confinement {
 export interface ProcessParts {
   /** Whether several services run in it. Such a process stops when it needs more memory, and asks the agent. */
   readonly isShared: boolean;
-  /** What it may have now. */
+  /** Returns the current limits of the process. */
   readonly limits: () => { readonly memoryBytes: number; readonly threadCount: number };
   readonly serve: Serve;
   readonly onLine: (line: string) => void;
-  /** Called when it has ended, before anybody hears that a request has failed. */
+  /** Called when the process has ended, before any of its requests is rejected. */
   readonly onEnd?: (reason: string) => void;
 }
 
@@ -121,7 +121,7 @@ export class ConfinedProcess {
     return 1_024 * [...found].reduce((sum, [, kilobytes]) => sum + Number(kilobytes), 0);
   }
 
-  /** What the kernel tells of the process in this file; nothing once it has ended. */
+  /** Reads one of the process's files in /proc. The result is empty once the process has ended. */
   told(file: string): string {
     try {
       return readFileSync(`/proc/${this.id}/${file}`, "latin1");
@@ -214,7 +214,7 @@ export function sourcesPath(): string {
   return isExecutable ? "" : fileURLToPath(new URL("../../../", import.meta.url));
 }
 
-/** Arguments that make this program a process for services; `src/main.ts` knows the words. */
+/** Returns the arguments that start this program as a process for services; `src/main.ts` recognises them. */
 function command(isShared: boolean): readonly string[] {
   const sources = sourcesPath();
   const word = isShared ? "run-services" : "run-service";

@@ -1,6 +1,6 @@
 /**
- * What a service may use: the second argument of its functions. All of it asks the node through the service's own stream, so
- * there is nothing to configure and no token to keep. `mycelium service new` copies these types into new services.
+ * The environment of a service, which is the second argument of its functions. All of it asks the node through the service's own stream,
+ * so there is nothing to configure and no token to keep. `mycelium service new` copies these types into new services.
  */
 
 import type { Client, InStatement } from "@libsql/client/http";
@@ -25,7 +25,7 @@ export interface Change {
 export interface Environment {
   /** The service's own database, on three nodes: a client of libSQL, for Drizzle and others, too. */
   readonly sql: Client;
-  /** What was given with `--set NAME=VALUE`. */
+  /** The settings that were given with `--set NAME=VALUE`. */
   readonly settings: Readonly<Record<string, string>>;
   /** Changes of tables of its database, as they are committed, until the loop is left. */
   changes(tables: string | readonly string[], since?: string): AsyncIterable<Change>;
@@ -41,14 +41,14 @@ export interface Environment {
   upgradeWebSocket(request: Request): { socket: ServiceSocket; response: Response };
 }
 
-/** For the managers only: a request of the request table, which their node answers. */
+/** Sends a request of the request table to the node. Only the managers may do this. */
 export type AskNode = <N extends RequestName>(name: N, question: Question<N>) => Promise<Answer<N>>;
 
 type FetchNode = (request: Request) => Promise<Response>;
 
 /** No machine has this name: requests go through the stream. */
 const NODE = "http://node";
-/** What the agent tells a new process. */
+/** The agent's first message to a new process. */
 export interface Start {
   readonly name: string;
   readonly node: string;

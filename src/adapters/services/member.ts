@@ -7,7 +7,7 @@ import type { Serve } from "./pipe.ts";
 import { ServiceCalls } from "./service-calls.ts";
 
 const MIB = 1_048_576;
-/** What a thread needs besides its objects. */
+/** The memory that a thread needs besides its JavaScript objects. */
 const THREAD_BYTES = 1_400_000;
 /** A thread that takes longer to end is stuck outside JavaScript, and only ends with its process. */
 const END_MS = 5_000;
@@ -32,7 +32,7 @@ export class Member implements ServiceProcess {
   readonly ended: Promise<string>;
   readonly ask: Serve;
   readonly isShared = true;
-  /** The kernel kills whole processes, and then all are excused. */
+  /** Always false, because the kernel only kills whole processes, and then all their services are excused. */
   readonly wasKilled = false;
   isExcused = false;
   isSuspected = false;
@@ -65,7 +65,7 @@ export class Member implements ServiceProcess {
     return this.#isLoading || this.calls.isAsked;
   }
 
-  /** The most that it can have now, as a part of its limit. */
+  /** An upper bound for the thread's current memory, as a share of its limit. */
   get greed(): number {
     return (this.#measured.bytes + this.takenBytes - this.#measured.takenBytes) / this.limitBytes;
   }
@@ -74,7 +74,7 @@ export class Member implements ServiceProcess {
     return this.#reason === null ? this.#measured.bytes : 0;
   }
 
-  /** Has the thread collect its garbage and say what is left. One that keeps too much ends alone. */
+  /** Asks the thread to collect its garbage and report its memory. If it keeps too much, only this thread is ended. */
   look(): void {
     const { takenBytes } = this;
     if (this.isMeasuring || takenBytes - this.#measured.takenBytes < MIB) return;
@@ -111,7 +111,7 @@ export class Member implements ServiceProcess {
     void this.ended.then(() => clearTimeout(stuck));
   }
 
-  /** For requests that only fail when the thread has ended, which `ended` tells. */
+  /** Sends a request and ignores its failure. It only fails if the thread has ended, and `ended` reports that. */
   #unlessEnded(what: string, take = (_answer: Uint8Array) => {}): void {
     this.#send(what, EMPTY_BYTES).then(take, () => {});
   }

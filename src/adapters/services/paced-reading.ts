@@ -6,7 +6,7 @@
 import type { Readable } from "node:stream";
 import { SpentTime } from "../../base/index.ts";
 
-/** What is read in one turn of the event loop. */
+/** At most this many bytes are read in one turn of the event loop. */
 const TURN_SIZE_BYTES_MAX = 262_144;
 /** Each piece counts as this much more, because many small ones take time, too. */
 const PIECE_SIZE_BYTES = 4_096;

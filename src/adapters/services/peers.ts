@@ -30,7 +30,7 @@ export class Peers {
     return this.#tell(to, JSON.stringify({ from: this.#self, message }));
   }
 
-  /** What others send from now on, until the loop is left. */
+  /** Yields the messages that other instances send from now on, until the caller leaves its loop. */
   messages(): AsyncIterable<Message> {
     const reader: Reader = { unread: [], wake: () => {} };
     this.#readers.add(reader);

@@ -15,7 +15,7 @@ export class ServiceCalls {
   readonly #end: (fault: string) => void;
   readonly #answers: HttpAnswers;
   readonly #readBody: ServiceBacking["readBody"];
-  /** Requests without an answer. */
+  /** The number of requests that the service has not answered yet. */
   #waiting = 0;
   /** Size of what the program has asked for and has not been answered yet. */
   #askedBytes = 0;
@@ -66,7 +66,7 @@ export class ServiceCalls {
     }
   };
 
-  /** PERF: only looks while requests take long, and once more. */
+  /** PERF: this check only runs while requests are waiting, and once after that. */
   #look(): void {
     this.#watch = null;
     if (this.#waiting === 0) return;

@@ -20,7 +20,7 @@ const RUN_END_MS = 1_000;
 /** The default export of a service's module. It has one of these functions at least. */
 interface Service {
   fetch?(request: Request, env: Environment, context: Context): Response | Promise<Response>;
-  /** For work without requests. It should end when the signal is aborted. */
+  /** Does background work that no request has asked for. It should end when the signal is aborted. */
   run?(env: OwnEnvironment, signal: AbortSignal): void | Promise<void>;
 }
 type OwnEnvironment = ReturnType<typeof environmentOf>;
@@ -51,7 +51,7 @@ async function load(name: string, program: Uint8Array): Promise<{ readonly defau
   }
 }
 
-/** A router may make up a function for any name that it is asked for. */
+/** Whether the service really has this function. A router may make one up for any name that is read from it. */
 function offers(service: unknown, name: string): boolean {
   return name in Object(service) && typeof Object(service)[name] === "function";
 }
@@ -65,7 +65,7 @@ export class ServiceMain {
   readonly #id: string;
   readonly #answers: HttpAnswers;
   readonly #stopping = new AbortController();
-  /** What clients send who asked for a WebSocket. */
+  /** The incoming data of each request that asked for a WebSocket. */
   readonly #received = new WeakMap<Request, ReadableStream<Uint8Array>>();
   readonly #sockets = new Set<ServiceSocket>();
   #service: Service = {};
@@ -81,7 +81,7 @@ export class ServiceMain {
   readonly #managers: LoadManagers;
   readonly #variables: Variables;
 
-  /** `id`: that of its `ServiceProcess`. `ask` asks the agent. */
+  /** `id` is the id of its `ServiceProcess`, and `ask` sends a request to the agent. */
   constructor(id: string, ask: AskHttp, managers: LoadManagers, variables: Variables) {
     globalThis.Response = TYPED_RESPONSE;
     globalThis.fetch = UNPACKING_FETCH;

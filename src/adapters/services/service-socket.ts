@@ -20,7 +20,7 @@ export class ServiceSocket extends EventTarget {
     setTimeout(() => this.#read(received), 0);
   }
 
-  /** What the client gets. */
+  /** The stream of data that is sent to the client. */
   get body(): ReadableStream<Uint8Array> {
     return this.#sent.body;
   }

@@ -1,4 +1,4 @@
-/** What a service gets instead of Bun's own `Response` and `fetch`, where these differ from Workers and Deno. */
+/** Replacements for Bun's own `Response` and `fetch` in services, where these differ from Workers and Deno. */
 
 /**
  * A body has its type in the headers, as the standard says. Bun adds that of a text later, when its own server sends the

@@ -15,7 +15,7 @@ import type { SnapshotMeta } from "../../ports/index.ts";
 const POINTER = "current";
 const CONDEMNED = "condemned";
 const DAMAGED_PREFIX = "damaged-";
-/** As native/temporary-files.h names them. */
+/** The prefix that native/temporary-files.h gives to temporary files. */
 const SPILL_PREFIX = "spill-";
 
 /** Returns the valid number; 1 in an empty directory. Throws STATE_CORRUPT. */

@@ -332,7 +332,7 @@ export class SqliteShardDatabase implements ShardDatabase {
     await this.#host.call("writer", this.#options.shard, "closeWriter");
   }
 
-  /** For reads and copies. They wait while the file is being replaced, and replacing it waits for them. */
+  /** Runs a read or a copy. It waits while the file is being replaced, and a replacement waits for it. */
   async #useFile<T>(work: () => Promise<T>): Promise<T> {
     while (this.#swapping !== null) await this.#swapping;
     if (this.#isClosed) throw closedError();

@@ -84,7 +84,7 @@ export class StateDirectory {
     }
   }
 
-  /** Whether Mycelium has not used this directory before, so that all it had is somebody else's. */
+  /** Whether Mycelium has not used this directory before, so that any files in it belong to somebody else. */
   get isNew(): boolean {
     return this.#isNew;
   }

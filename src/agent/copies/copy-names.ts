@@ -40,8 +40,8 @@ export function copiesOf(
 }
 
 /**
- * The newest backups of the other shards of the network whose backup of `main` is the newest, by shard. `isOld` if it was made
- * before the last but one backup of `main`: then the shard was dropped since, or could not be reached.
+ * Finds the network with the newest backup of `main`, and returns the newest backup of each of its other shards. `isOld` marks one that is
+ * older than the last two backups of `main`: that shard was dropped since, or could not be reached.
  */
 export function copiesBeside(
   names: readonly string[],

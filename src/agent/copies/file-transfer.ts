@@ -1,4 +1,4 @@
-/** What `mycelium file` does in its own process: copies a file to the node, or from it. */
+/** The part of `mycelium file` that runs in the command's own process: it copies a file to the node, or from it. */
 
 import { constants, copyFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { fileError } from "../../adapters/copies/index.ts";

@@ -1,7 +1,7 @@
 /**
- * What people had this node do, for the network's audit log: every request of the request table that changes something, with who sent
- * it. The last ones are kept in memory until the managers have read them (`src/management/security.ts`), and in a file while the node
- * is stopped. All are in the node's log.
+ * Records acts for the network's audit log. An act is a request of the request table that changes something, together with its sender. The
+ * last ones are kept in memory until the managers have read them (`src/management/security.ts`), and in a file while the node is stopped.
+ * All are in the node's log.
  */
 
 import { asNodeId, MyceliumError, type NodeId, unlessMalformed } from "../../base/index.ts";
@@ -16,7 +16,7 @@ const METHOD = "acts/after";
 const ASK_MS = 3_000;
 const KEPT_MAX = 500;
 const VALUE_LENGTH_MAX = 100;
-/** Who sends requests on the node's Unix socket. */
+/** The audit log's name for the sender of requests on the node's Unix socket. */
 export const OWNER = "the owner of the machine";
 const MANAGERS_WRITE = "Change settings, alerts or other data of the managers";
 const MANAGERS_TABLES = /\b(configurations|alert_addresses|events|acts)\b/g;
@@ -49,7 +49,7 @@ export class Acts implements Component {
     this.#acts = [...((saved && unlessMalformed(() => answerCodec.decode(saved).acts)) ?? [])];
   }
 
-  /** Some acts restart the node before the managers can read them, as a change of its settings does. */
+  /** Saves the acts to a file, because some restart the node before the managers can read them, as a change of its settings does. */
   stop(): void {
     if (this.#acts.length === 0) return;
     const { directory, logger } = this.#parts;
@@ -78,7 +78,7 @@ export class Acts implements Component {
     },
   };
 
-  /** 0 before the first act. */
+  /** The number of the last act; 0 before the first. */
   get lastNumber(): number {
     return this.#acts.at(-1)?.number ?? 0;
   }
@@ -92,8 +92,8 @@ export class Acts implements Component {
   }
 
   /**
-   * The managers' database as people use it. `mycelium config set` and `alert add` are SQL on it, so its writes are noted. Of their
-   * text only the tables are kept, because addresses for alerts have passwords.
+   * Wraps the managers' database so that people's writes are recorded as acts; `mycelium config set` and `alert add` are such writes. Only
+   * the table names of their SQL are kept, because addresses for alerts contain passwords.
    */
   notingWrites(sql: SqlService): SqlService {
     const note = (sender: string | undefined, details: string) => {

@@ -42,7 +42,7 @@ const METRICS_TYPE = "text/plain; version=0.0.4";
 const STATUS_METHOD = "api/status";
 const METRICS_METHOD = "api/metrics";
 const ASK_MS = 3_000;
-/** For so long all nodes that ask for this one's status get the same: it costs as much as many writes. */
+/** Other nodes get a cached status for this long, because building one costs as much as many writes. */
 const TOLD_MS = 100;
 /** Enough for 10,000 nodes. A miner could fill the memory of those who watch the network. */
 const ANSWER_SIZE_BYTES_MAX = 4 * 1_048_576;
@@ -258,7 +258,7 @@ class Gateways {
     return this.#forOperators;
   }
 
-  /** For a service, which may be the managers themselves. Throws BAD_ARGUMENT if the shard does not exist. */
+  /** Returns the gateway to a named shard; services and the managers use it, too. Throws BAD_ARGUMENT if the shard does not exist. */
   ofService(name: string): SqlGateway {
     const known = this.#named.get(name);
     if (known !== undefined) return known;

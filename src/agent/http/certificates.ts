@@ -45,10 +45,10 @@ export class Certificates implements Component {
   readonly name = "certificates";
   readonly #parts: Parts;
   readonly #rounds: Rounds;
-  /** For each other node one a second, because a signature takes as long as many small requests. */
+  /** Each other node gets one signature a second, because a signature takes as long as many small requests. */
   readonly #signed = new RateLimit(1);
   #used: string | null = null;
-  /** What this node's certificate depends on, as of the last look. */
+  /** The authority and the facts on which this node's certificate depends, as of the last check. */
   #seen = { authority: EMPTY_BYTES, facts: "" };
   /** Whether this node's name or addresses have changed since the last certificate. */
   #isMoved = false;

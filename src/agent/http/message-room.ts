@@ -1,16 +1,16 @@
 /**
- * The memory in which Bun collects the messages of WebSockets. It keeps that of a socket's largest message until the socket is closed,
- * so a socket only gives its room back by ending. When the room is full, the address that has most of it loses sockets.
+ * Limits the memory ("room") in which Bun collects the messages of WebSockets. Bun keeps the buffer of a socket's largest message until
+ * the socket is closed, so only closing frees room. When the room is full, sockets of the address that uses most of it are closed.
  */
 
 import { ReadLimit } from "../../adapters/host/index.ts";
 import { present } from "../../base/index.ts";
 
-/** What every socket may collect without taking room: a whole record of TLS, in which a hello can be. */
+/** Every socket may buffer this much without being charged: one whole TLS record, which can hold a hello. */
 const FREE_BYTES = 17_408;
 /** A socket's room grows by this share, so it has hardly more than it needs. */
 const GROWTH = 0.25;
-/** So much of a full room is freed at once, because it costs a collection of garbage. */
+/** This share of a full room is freed at once, because freeing costs a garbage collection. */
 const FREED_SHARE = 0.25;
 /** The share of this thread's time that making room may take. */
 const TIME_SHARE = 0.2;
@@ -18,7 +18,7 @@ const TIME_SHARE = 0.2;
 interface Socket {
   readonly file: number;
   readonly address: string;
-  /** Whether it may take room now. If it needs some anyway, it is ended. */
+  /** Whether the socket may take room now. If it may not and needs some, it is closed. */
   isAdmitted(): boolean;
   /** Closes it at once, and calls `leave`. */
   end(): void;
@@ -101,7 +101,7 @@ export class MessageRoom {
     this.#isMakingRoom = false;
   }
 
-  /** Ends sockets of the addresses with the most room, those first that have not finished a message for the longest time. */
+  /** Closes sockets of the addresses that use the most room, beginning with those that have gone longest without a complete message. */
   #endLargest(): void {
     const bytesOf = (some: readonly { bytes: number }[]) =>
       some.reduce((sum, { bytes }) => sum + bytes, 0);

@@ -14,7 +14,7 @@ const SUBPROTOCOLS = ["hrana3", "hrana2", "hrana1"];
  * first.
  */
 const MESSAGE_SIZE_MAX = 4 << 20;
-/** Strangers can open the sockets of services, so these have a room of their own. That for SQL is as large as for bodies over HTTP. */
+/** Strangers can open the sockets of services, so these have their own room. The room for SQL is as large as that for HTTP bodies. */
 const SERVICES_ROOM = new MessageRoom(32 << 20, MESSAGE_SIZE_MAX);
 const SQL_ROOM = new MessageRoom(64 << 20, MESSAGE_SIZE_MAX);
 /** In bytes. A client that leaves more unread is disconnected. */
@@ -38,7 +38,7 @@ interface Session {
 
 export interface SocketClient {
   readonly file: number;
-  /** Empty on the Unix socket. */
+  /** The client's address; empty on the Unix socket. */
   readonly address: string;
 }
 

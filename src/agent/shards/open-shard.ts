@@ -196,7 +196,7 @@ function shardOptions(
   };
 }
 
-/** What a replica needs to know about other nodes and their clocks. */
+/** Gives a replica the facts that it needs about other nodes and their clocks. */
 function surroundingsOf(group: GroupId, { clocks, consensus, links }: ReplicaParts) {
   return {
     clockOffMs: () => clocks.aheadOfAllMs(),

@@ -1,4 +1,4 @@
-/** What people ask of shards: `mycelium shard list`, `create`, `change`, `drop` and `move`. */
+/** Answers the requests of `mycelium shard list`, `create`, `change`, `drop` and `move`. */
 
 import {
   errorCodeOf,

@@ -139,7 +139,7 @@ export class Store implements Component {
     store: (...asked: Parameters<AnswerNode>) => this.#answer(...asked),
   };
 
-  /** Services keep their secrets in their databases. Miners may only ask whether such a shard exists, and how it is. */
+  /** Keeps miners from the databases of services, which hold secrets. They may only ask whether such a shard exists, and for its state. */
   async admits(from: NodeId, method: string): Promise<void> {
     const [word, group = "", call] = method.split("/");
     const isForData = word === "store" || (word === "sql" && call !== "know" && call !== "look");

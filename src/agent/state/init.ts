@@ -72,7 +72,7 @@ export async function inNewNode<T>(
   }
 }
 
-/** A node deletes what it finds under its own names, and people call their folders `files` or `log`, too. */
+/** Refuses a directory with other people's folders named `files`, `log` and so on, because a node would delete their content. */
 function assertNothingInTheWay(directory: StateDirectory, command: string): void {
   const found = directory.isNew ? OWN_NAMES.filter((name) => directory.has(name)) : [];
   if (found.length === 0) return;

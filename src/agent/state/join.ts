@@ -49,7 +49,7 @@ export interface JoinedNetwork {
   readonly nodeId: NodeId;
   readonly networkId: NetworkId;
   readonly networkName: string;
-  /** What to call this node, if another one has its name. */
+  /** The name that this node should use because another one has its name; otherwise null. */
   readonly newName: string | null;
 }
 

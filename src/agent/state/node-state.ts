@@ -42,7 +42,7 @@ export const REPLICA_FILE = "replica.life";
 /** Exists while this node must not continue as the same replica, and says why. */
 export const FORGOTTEN_FILE = "replica.forgotten";
 
-/** What people had this node do before it stopped, for the audit log. */
+/** Keeps the audit log's unread entries while the node is stopped. */
 export const ACTS_FILE = "acts.cbor";
 
 /** All files of a node, which `leave --wipe` and a failed first start remove. */
@@ -67,7 +67,7 @@ export const NODE_FILES = [
   "files",
 ] as const;
 
-/** The names under which a node deletes what it does not know. `install.sh --purge` lists them, too. */
+/** The files and folders in which a node deletes unknown content. `install.sh --purge` lists them, too. */
 export const OWN_NAMES = [...NODE_FILES, "copies", "update"] as const;
 
 export interface NodeState {

@@ -1,4 +1,4 @@
-/** For tests: the status of a group as its leader, node a, has it; all others have caught up, except those `behind`. */
+/** Builds the status of a group for tests. Node a leads, and all others have caught up, except those in `behind`. */
 
 import {
   asLogIndex,

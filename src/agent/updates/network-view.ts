@@ -1,4 +1,4 @@
-/** What rollouts need to know about the network: leaders, voters and versions. */
+/** Gives rollouts their view of the network: leaders, voters and versions. */
 
 import { type GroupId, type NodeId, nodeOfReplica } from "../../base/index.ts";
 import { VERSION } from "../../domain/api/index.ts";

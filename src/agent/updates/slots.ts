@@ -24,7 +24,7 @@ export interface Launch {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** What a node can do with its slots if the launcher started it. */
+/** A node's access to its slots. It only has this if the launcher started it. */
 export interface OwnSlots {
   readonly store: SlotStore;
   /** Throws STATE_MISSING if the launcher is missing. */

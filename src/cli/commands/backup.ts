@@ -101,7 +101,7 @@ export const backupCommand = command({
   },
 });
 
-/** A shard that fails does not cost the others their copies. Throws at the end if any has failed. */
+/** Backs up each shard, and continues if one fails. Throws at the end if any has failed. */
 async function backUpEach(
   shards: readonly string[],
   backUp: (shard: string) => Promise<void>,

@@ -59,7 +59,7 @@ export function completionCommand(commands: () => readonly Command[]): Command {
   });
 }
 
-/** What can follow the typed words, with descriptions. */
+/** Returns the words that can follow the typed ones, with descriptions. */
 function wordsAfter(typed: string, commands: readonly Command[]): [string, string][] {
   let place: Pick<Command, "args" | "subcommands"> = { args: {}, subcommands: commands };
   for (const word of typed.split(/\s+/)) {

@@ -17,7 +17,7 @@ type Listed = Answer<"GET /v1/files">["files"][number];
 
 const COPIES_DEFAULT = 3;
 const HOLDER_DEFAULT = "operator";
-/** What lists show of an id, and the least of it that one has to type. */
+/** Lists show this many characters of an id, and users must type at least ID_LENGTH_MIN. */
 const ID_LENGTH = 12;
 const ID_LENGTH_MIN = 6;
 

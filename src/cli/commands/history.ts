@@ -112,7 +112,7 @@ export async function askManagers(
   }
 }
 
-/** As an SQL text. */
+/** Quotes a text as an SQL string literal. */
 export function quoted(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }

@@ -1,4 +1,4 @@
-/** What a node does: `mycelium node drain`, `resume`, `promote` and `demote`. */
+/** The commands that change a node's duties: `mycelium node drain`, `resume`, `promote` and `demote`. */
 
 import { calledNode } from "../../base/index.ts";
 import type { LocalClient } from "../../client/index.ts";

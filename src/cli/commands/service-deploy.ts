@@ -196,7 +196,7 @@ function asVersion(
   return new Uint8Array(concatBytes(code, utf8(comments)));
 }
 
-/** Throws BAD_ARGUMENT. */
+/** Applies `--together` or `--alone` to a service's settings. Throws BAD_ARGUMENT. */
 function withSharing(settings: Service["settings"], { alone, together }: How): Service["settings"] {
   const { [TOGETHER]: _, ...others } = settings;
   if (together === undefined) return alone === true ? others : settings;
@@ -207,7 +207,7 @@ function withSharing(settings: Service["settings"], { alone, together }: How): S
   );
 }
 
-/** What a service printed until it first ended. */
+/** Returns the lines that a service has printed so far, without those of Mycelium itself. */
 async function firstLinesOf(client: LocalClient, name: string): Promise<readonly string[]> {
   const lines: string[] = [];
   const add = (line: string) => !line.includes("  mycelium: ") && lines.push(line) > 0;

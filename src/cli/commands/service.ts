@@ -52,7 +52,7 @@ const listCommand = command({
   },
 });
 
-/** A node runs it alone in spite of `--together` if it may have ended the shared process there, or if the node's release is older. */
+/** Describes a service's process. Despite `--together` it runs alone on a node with an older release, or where it is a suspect. */
 function processOf({ nodes, settings }: Service, status: Status): string {
   const together = togetherOf(settings);
   if (together === "") return "its own";

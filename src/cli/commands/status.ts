@@ -52,7 +52,7 @@ export const statusCommand = command({
   },
 });
 
-/** For people, who look at any node to see whether all is well. */
+/** Adds the faults of linked nodes to a status, because people look at any one node to see whether all is well. */
 async function withFaultsOfOthers(status: Status, client: LocalClient): Promise<Status> {
   const own = new Set(status.problems.map(({ what }) => what));
   const linked = status.peers.filter(({ link }) => link === "up");

@@ -161,7 +161,7 @@ const revokeCommand = command({
   },
 });
 
-/** Whoever finds a leaked token has the token, and the list only shows ids. */
+/** Accepts a token's id or the whole token, because somebody who finds a leaked token does not know its id. */
 function idOf(typed: string): string {
   if (/^[0-9a-f]{16}$/.test(typed)) return typed;
   const id = idOfSqlToken(typed);

@@ -26,7 +26,7 @@ const SEQUENCE = /^INSERT INTO "?sqlite_sequence"? VALUES\(('(?:[^']|'')*'),/;
 /** Statistics that only some builds of SQLite keep. */
 const OTHER_STATISTICS = /^INSERT INTO sqlite_stat[2-9] /;
 const WRITABLE_SCHEMA = /^PRAGMA\s+writable_schema\s*=\s*\w+$/i;
-/** What follows the tables of a dump, and may need its virtual ones. */
+/** Matches the statements that follow the tables of a dump and may need its virtual tables. */
 const BEHIND_TABLES = /^(?:CREATE (?:TRIGGER|VIEW)|COMMIT)\b/;
 
 export class DumpTables {

@@ -18,12 +18,12 @@ type Write = (text: string) => Promise<void>;
 
 interface Key {
   readonly name: string;
-  /** Empty, or the clause with a space before it. */
+  /** The COLLATE clause with a space before it, or an empty text. */
   readonly collate: string;
 }
 
 const OWN = String.raw`name NOT LIKE '\_mycelium\_%' ESCAPE '\' AND tbl_name NOT LIKE '\_mycelium\_%' ESCAPE '\'`;
-/** The tables that store the content of virtual ones, whose name follows. */
+/** A query for the shadow tables of a virtual table. The caller appends the condition for its name. */
 const SHADOW_TABLES = `SELECT s.name FROM pragma_table_list v, pragma_table_list s
   WHERE v.type = 'virtual' AND s.type = 'shadow' AND rtrim(s.name, 'abcdefghijklmnopqrstuvwxyz') = v.name || '_' AND v.name`;
 /** Characters of a page; a single row may be longer. */
@@ -143,7 +143,7 @@ class ShardDump {
     }
   }
 
-  /** What orders a table's rows: the rowid, under a name that no column has, or the primary key as it compares. */
+  /** Returns the keys that order a table's rows: the rowid, under a name that no column has, or the primary key with its collations. */
   async #keysOf(table: string, columns: readonly string[]): Promise<Key[]> {
     // Only a table without a rowid is an index itself.
     const keys = await this.#rows(

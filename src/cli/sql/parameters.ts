@@ -31,7 +31,7 @@ export async function parameterCommand(
   return "";
 }
 
-/** As sqlite3 has it: an expression, or a text if it is none. */
+/** Evaluates a parameter's value as sqlite3 does: as an expression, or else as a text. */
 async function evaluated(
   session: SqlSession,
   text: string,

@@ -226,7 +226,7 @@ const TARGET = new RegExp(
   String.raw`INSERT\s+INTO\s+${NAME}\s*(?:\([^()']*\)\s*)?VALUES\s*(?=\()`,
   "iy",
 );
-/** What sqlite3 writes for texts with line breaks: replace('a\nb','\n',char(10)), also nested; unistr('a\u000ab'). */
+/** Matches sqlite3's forms for texts with line breaks: replace('a\nb','\n',char(10)), also nested, and unistr('a\u000ab'). */
 const CALL = String.raw`(?:replace\()+${TEXT}(?:,${TEXT},char\(\d+\)\))+|unistr\(${TEXT}\)|CAST\(X${TEXT} AS TEXT\)`;
 const VALUE = String.raw`\s*(?:NULL|[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?|X?${TEXT}|${CALL})\s*`;
 const ROW = new RegExp(String.raw`\(${VALUE}(?:,${VALUE})*\)$`, "iy");

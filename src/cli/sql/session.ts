@@ -309,7 +309,7 @@ function foreign(found: string): MyceliumError {
 
 // Reading a large result in pieces, because each answer has a size limit.
 
-/** Yields one piece if the result fits in one answer. Cursors only have more to give outside a transaction. */
+/** Yields a read's result in pieces, or as one piece if it fits in one answer. A cursor only allows more outside a transaction. */
 export async function* piecesOf(
   session: SqlSession,
   sql: string,

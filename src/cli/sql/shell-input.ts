@@ -1,6 +1,4 @@
-/**
- * What the shell reads: a stream or a file line by line, with a limit on their length, and the words of dot commands.
- */
+/** The shell's input: reads a stream or a file line by line, with a limit on line length, and splits dot commands into words. */
 
 import { createReadStream, fstatSync, openSync } from "node:fs";
 import { MyceliumError } from "../../base/index.ts";
@@ -49,7 +47,7 @@ export function openText(path: string): { chunks: AsyncIterable<Uint8Array>; siz
   return { chunks: createReadStream(path, { fd }), sizeBytes: fstatSync(fd).size };
 }
 
-/** What is wrong behind this many lines: with `chunk`, where its first byte is that is not UTF-8. */
+/** Builds the error for bad input after `lineCount` good lines. With `chunk` it names the line of the first byte that is not UTF-8. */
 function unreadable(
   file: string | null,
   code: "MALFORMED" | "TOO_LARGE",

@@ -27,7 +27,7 @@ const CONTENT = /[(,]\s*content\s*=\s*(['"]?)([^'",)]*)\1/i;
 const ROW_COUNT_MAX = 1_000;
 const NODE_COUNT_MAX = 20;
 
-/** In lower case. */
+/** Returns the names of all tables in lower case. */
 export async function tableNames(run: RunSql): Promise<ReadonlySet<string>> {
   const { rows } = await run("SELECT name FROM sqlite_schema WHERE type = 'table'");
   return new Set(rows.map(([name]) => String(name).toLowerCase()));
@@ -149,7 +149,7 @@ const HEAD_SIZE = 4;
 const ROWID_SIZE = 8;
 const COORDINATE_SIZE = 4;
 
-/** Each as its rowid and coordinates. The last two bytes of a node's head are the number of its cells. */
+/** Returns the cells of an R*Tree node, each as its rowid and coordinates. The last two bytes of the node's head are their number. */
 function cellsOf(node: Uint8Array, coordinateCount: number, isInteger: boolean): string[] {
   const view = new DataView(node.buffer, node.byteOffset, node.length);
   const cellSize = ROWID_SIZE + coordinateCount * COORDINATE_SIZE;
@@ -163,7 +163,7 @@ function cellsOf(node: Uint8Array, coordinateCount: number, isInteger: boolean):
   });
 }
 
-/** Quoted. */
+/** Returns the quoted column names of the new table. */
 async function columnsOf({ run, name }: NewTable) {
   const { rows } = await run(`SELECT name, hidden FROM pragma_table_xinfo(${literal(name)})`);
   const named = (hidden: bigint) =>

@@ -41,7 +41,7 @@ export const COPY_HEADERS = {
   isCurrent: "mycelium-is-current",
 } as const;
 
-/** For requests that the node answers without asking others. */
+/** Timeout for requests that the node answers without asking others. */
 const QUICK_MS = 5_000;
 /** Leaving changes every Raft group, one after the other. */
 const LEAVE_MS = 60_000;
@@ -266,7 +266,7 @@ export const REQUESTS = {
       tokens: list(
         object({
           id,
-          /** What it is for. */
+          /** The purpose of the token. */
           kind: oneOf("join", "sql", "api"),
           /** The role of the new node, `rw` or `ro` for an SQL client, or `viewer` or `operator` for the API. */
           right: text(16),
@@ -298,7 +298,7 @@ export const REQUESTS = {
   "POST /v1/sql-tokens": {
     may: "operator",
     help: "Create a token for clients of the database or of this API",
-    /** `ttlMs` null: the token does not expire. `mayEndSooner`: with the token that asks, instead of being refused. */
+    /** With `ttlMs` null the token never expires. With `mayEndSooner` a life beyond that of the asking token is shortened, not refused. */
     body: object({
       mode: sqlTokenModeShape,
       ttlMs: optional(nullable(integer(TOKEN_TTL_MIN_MS, 100 * YEAR_MS))),
@@ -504,7 +504,7 @@ export const REQUESTS = {
           /** How many reachable members have the complete file. */
           copies: integer(),
           isHere: flag,
-          /** For whom it is held, and how many copies each wants. */
+          /** The holders of the file, and how many copies each wants. */
           holders: list(object({ holder: holderShape, copies }), 1_000),
         }),
         100_000,

@@ -185,7 +185,7 @@ export const problemShape = object({
 const settingsShape = object({
   digest: text(64),
   isOnTrial: flag,
-  /** Names of those without effect, because the node has its own. */
+  /** The names of the settings that have no effect, because the node has its own values for them. */
   outweighed: added(list(text(100), 100), []),
   refused: nullable(object({ digest: text(64), reason: line })),
 });
@@ -209,7 +209,7 @@ export const statusShape = object({
     object({
       /** The services that this node runs. */
       here: list(text(64), 1_000),
-      /** What this machine lacks to confine services, so that it runs none; null if it has everything. */
+      /** The reason why this machine cannot confine services and so runs none; null if it can. */
       obstacle: nullable(line),
     }),
   ),
@@ -218,10 +218,10 @@ export const statusShape = object({
   problems: list(problemShape, PROBLEMS_MAX),
 });
 
-/** Faults in a summary. Without a limit a hostile node could hide the faults of others among its own. */
+/** Limit for the faults in a summary. Without it a hostile node could hide the faults of others among its own. */
 export const SUMMARY_FAULTS_MAX = 10;
 
-/** What a node says of itself alone. The counters begin at 0 when it starts. */
+/** A node's summary of its own state. The counters begin at 0 when it starts. */
 export const summaryShape = object({
   node: selfShape,
   settings: optional(settingsShape),
@@ -235,7 +235,7 @@ export const summaryShape = object({
   /** SQL requests of clients, and the time that they took in all. */
   requests: finite,
   requestsMs: finite,
-  /** Sent to other nodes. */
+  /** The bytes that were sent to other nodes. */
   sentBytes: finite,
 });
 

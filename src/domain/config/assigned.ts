@@ -62,7 +62,7 @@ export function digestOfSettings(settings: AssignedSettings): string {
 
 const SHARED: readonly Setting<unknown>[] = Object.values(SETTINGS).filter(({ shared }) => shared);
 
-/** What is wrong with settings for other nodes: unknown ones, those of one machine, and bad values. */
+/** Lists the problems in settings for other nodes: unknown names, settings that only apply to one machine, and bad values. */
 export function assignmentProblems(settings: AssignedSettings): readonly string[] {
   return Object.entries(settings).flatMap(([name, value]) => {
     const row = SHARED.find((one) => one.name === name);

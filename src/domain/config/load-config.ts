@@ -35,7 +35,7 @@ export interface ConfigInput {
   /** The whole environment. Only `MYCELIUM_*` variables are read; an empty value means not given. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
   readonly file?: { readonly path: string; readonly text: string } | null;
-  /** What the network gives this node. What it does not know, because it has an older version, has no effect. */
+  /** The settings that the network gives this node. An older version ignores those that it does not know. */
   readonly network?: AssignedSettings;
   /** Defaults that depend on the machine, by setting name: `{ STATE: "/home/ann/.local/state/mycelium" }`. */
   readonly defaults?: Readonly<Record<string, string>>;
@@ -46,7 +46,7 @@ export interface ConfigInput {
 /** One line of `mycelium config`. */
 export interface ConfigEntry {
   readonly name: string;
-  /** As text, secrets masked; null when absent. */
+  /** The value as text, with secrets masked; null if it is not set. */
   readonly value: string | null;
   readonly source: ConfigSource;
   readonly help: string;

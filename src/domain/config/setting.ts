@@ -11,7 +11,7 @@ export interface Setting<T> {
   readonly defaultText: string | null;
   /** The default under PROFILE=wan, where it differs. */
   readonly wanDefaultText: string | null;
-  /** What the table of settings shows instead of the default. */
+  /** A note that the table of settings shows instead of the default. */
   readonly defaultNote: string | null;
   readonly help: string;
   /** Whether the help of every command lists it. The others are only in the help of `mycelium config`. */

@@ -8,9 +8,9 @@ import {
 } from "../../base/index.ts";
 
 export interface ValueType<T> {
-  /** For the settings table: "port", "duration". */
+  /** The type's name in the table of settings, such as "port" or "duration". */
   readonly kind: string;
-  /** For people: "0 to 65535". */
+  /** The allowed values in words, such as "0 to 65535". */
   readonly allowed: string;
   /** Whether it is a list: an array in the settings file, items separated by commas elsewhere. */
   readonly isList: boolean;

@@ -30,9 +30,9 @@ export interface RowFrame {
   readonly tail: string;
 }
 
-/** As items of a list. */
+/** Frames rows as the items of a JSON list. */
 export const IN_LIST: RowFrame = { head: "[", between: "],[", tail: "]" };
-/** As entries of a cursor. */
+/** Frames rows as the entries of a cursor, one per line. */
 export const AS_LINES: RowFrame = {
   head: '{"type":"row","row":[',
   between: ']}\n{"type":"row","row":[',

@@ -1,6 +1,6 @@
 /**
- * What clients send: pipelines and cursors of Hrana 2 and 3 over HTTP, JSON encoding, checked by shape and bounded.
- * Unknown fields are ignored, as the specification demands. Source: Hrana 3, "Requests" and "Shared structures".
+ * Parses the requests of clients: pipelines and cursors of Hrana 2 and 3 over HTTP, in JSON, checked by shape and bounded. Unknown fields
+ * are ignored, as the specification demands. Source: Hrana 3, "Requests" and "Shared structures".
  */
 
 import { fromUtf8, Utf8Text } from "../../base/index.ts";
@@ -29,7 +29,7 @@ const BATON_LENGTH_MAX = 128;
 const { argCountMax, argNameLengthMax, conditionDepthMax, conditionNodesMax, stepCountMax } =
   PROGRAM_LIMITS;
 
-/** For a field that clients leave out or write as null. */
+/** The shape of a field that clients may leave out or write as null. It then has the value `otherwise`. */
 export function given<T, N>(shape: Shape<T>, otherwise: N): Shape<T | N> {
   return (value, path) => ((value ?? null) === null ? otherwise : shape(value, path));
 }
@@ -127,12 +127,12 @@ export function parseCursor(body: unknown): CursorRequest {
   return { ...object({ baton })(body, "body"), ...batch(body, "body") };
 }
 
-/** Of Hrana 1. */
+/** Parses the body of an execute request of Hrana 1. */
 export function parseExecute(body: unknown): StreamRequest {
   return { type: "execute", ...execute(body, "body") };
 }
 
-/** Of Hrana 1. */
+/** Parses the body of a batch request of Hrana 1. */
 export function parseSingleBatch(body: unknown): StreamRequest {
   return { type: "batch", ...batch(body, "body") };
 }

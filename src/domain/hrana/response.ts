@@ -37,7 +37,7 @@ export interface ResponseLimits {
 /** Rows that are not text yet are represented by a number between two of these. JSON never contains this character. */
 const MARK = "\0";
 
-/** What is written at once is in memory several times, and long rows only as bytes. */
+/** Text that is encoded at once counts this many times, because it has several copies in memory. Long rows exist only as bytes. */
 const TEXT_WEIGHT = 4;
 
 /** Smaller answers take no room. */

@@ -23,7 +23,7 @@ const OWN = {
 };
 const ownRequest = variants(OWN);
 
-/** What the socket itself answers, and what is for one of its streams. */
+/** Parses a request on a WebSocket, which is either for the socket itself or for one of its streams. */
 function socketRequest(value: unknown, path: string) {
   if (Object.hasOwn(OWN, String(Object(value).type))) return ownRequest(value, path);
   const request = streamRequest(value, path);

@@ -18,8 +18,8 @@ import { JOIN_TOKEN_HEAD } from "./join-token.ts";
 import { type NodeKey, publicKeyOfNodeId, sign, verify } from "./keys.ts";
 
 /**
- * What a token allows. `ro` and `rw`: SQL, named as in libSQL. `viewer` and `operator` allow the same, and the requests of
- * the node's API that are for them (`domain/api/request-table.ts`).
+ * The rights that a token can give. `ro` and `rw` allow SQL, and are named as in libSQL. `viewer` and `operator` allow the same, and also
+ * their requests of the node's API (`domain/api/request-table.ts`).
  */
 const MODES = ["rw", "ro", "viewer", "operator"] as const;
 export type SqlTokenMode = (typeof MODES)[number];
@@ -156,7 +156,7 @@ export function isTokenOf(network: NetworkId, token: string): boolean {
   return parseJson(token.split(".")[1] ?? "")?.["aud"] === network;
 }
 
-/** What is wrong with a client's token, as far as its owner can tell without asking a node; null if nothing is. */
+/** Describes the problem with a client's token, as far as that can be seen without asking a node; null if there is none. */
 export function clientTokenProblem(token: string): string | null {
   if (token.toLowerCase().startsWith(JOIN_TOKEN_HEAD)) {
     return "it is one for machines that join, and lets no client in";

@@ -1,14 +1,14 @@
 /**
- * Who is alive, as one node sees it: SWIM (Das, Gupta, Motivala, 2002) with Lifeguard's care for slow observers
- * (Dadgar, Phillips, Currey, 2018). Pure: time comes in, datagrams and verdicts go out.
+ * Decides which nodes are alive, as one node sees it: SWIM (Das, Gupta, Motivala, 2002) with Lifeguard's care for slow observers (Dadgar,
+ * Phillips, Currey, 2018). Pure: time comes in, datagrams and verdicts go out.
  *
- * SWIM's incarnation number is a beat here: every datagram of a node carries a higher one. So a suspicion can say how
- * long ago the last sign of life was heard anywhere, and all nodes reach their verdict at the same moment: SILENCE_MS
- * after that sign, no matter when the suspicion reached them. A node that pauses for two seconds still has time to
- * answer; one that died is dead for all within 2.5 seconds. DESIGN.md has the arithmetic.
+ * SWIM's incarnation number is a beat here: every datagram of a node carries a higher one. So a suspicion can say how long ago the last
+ * sign of life was heard anywhere, and all nodes reach their verdict at the same moment: SILENCE_MS after that sign, no matter when the
+ * suspicion reached them. A node that pauses for two seconds still has time to answer; one that died is dead for all within 2.5 seconds.
+ * DESIGN.md has the arithmetic.
  *
- * Only a node itself can raise its beat by more than it can have sent meanwhile, as when it starts again. Another one that
- * reports this may be lying, so the node is asked.
+ * Only a node itself can raise its beat by more than it can have sent meanwhile, as when it starts again. Another one that reports this
+ * may be lying, so the node is asked.
  *
  * Over 400 lines, because each rule for a verdict depends on the others.
  */
@@ -37,11 +37,11 @@ const HELPER_COUNT = 3;
 const LATE_MS = 100;
 /** Half-life of the extra time that others get to answer after this process was paused. */
 const LATENESS_HALF_LIFE_MS = 5_000;
-/** The usual time of an answer is the median of so many, so that one slow peer does not change it. */
+/** The usual answer time is the median of this many answers, so that one slow peer does not change it. */
 const TIMED_COUNT = 7;
 /** Limit for the extra time that all get while answers are slow. */
 const SLOWNESS_MAX_MS = 10_000;
-/** Answers to so many of the last probes are timed, even if these have failed meanwhile. */
+/** Answers to this many recent probes are timed, even if the probes have failed meanwhile. */
 const AWAITED_MAX = 64;
 /**
  * A node that was called dead but had only stalled may be silent for this much longer, for a while. Each verdict closes its links,
@@ -75,7 +75,7 @@ interface Peer {
   isSuspected: boolean;
   doubtedMs: number;
   isDead: boolean;
-  /** Until then it gets EXCUSED_MS. */
+  /** Until this time the node may be silent for EXCUSED_MS longer. */
   excusedUntilMs: number;
   /** How many more datagrams will carry its state. */
   tellings: number;
@@ -101,7 +101,7 @@ export class FailureDetector {
   /** Nodes that are still to be probed in this round, in random order. */
   #round: NodeId[] = [];
   #beat: number;
-  /** Of the last probe. It begins with the first beat, so that recorded answers to earlier runs answer nothing. */
+  /** The number of the last probe. It starts at the first beat, so that replayed answers from earlier runs match no probe. */
   #number: number;
   #nextProbeMs: number;
   #wakeAtMs: number;

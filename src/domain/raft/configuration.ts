@@ -61,7 +61,7 @@ export function makeConfiguration(parts: {
   };
 }
 
-/** What a valid configuration would need, as the end of "needed ..."; null if this one is valid. */
+/** Returns the rule that a configuration breaks, worded to follow "needed ..."; null if it is valid. */
 export function configurationProblem(configuration: Configuration): string | null {
   const { voters, outgoing, learners } = configuration;
   for (const part of [voters, outgoing]) {

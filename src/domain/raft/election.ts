@@ -65,7 +65,7 @@ export function loseLeader(raft: RaftState): boolean {
   return true;
 }
 
-/** For this many election timeouts a disowned leader gets no vote. Limited, because maybe only its log can win. */
+/** A disowned leader gets no vote for this many election timeouts. The time is limited, because maybe only its log can win. */
 const SHUN_ELECTIONS = 6;
 
 /**

@@ -1,4 +1,4 @@
-/** What a leader does: send, count acknowledgements, commit, confirm reads, hand over (Raft thesis 3.5, 3.6.2, 6.4). */
+/** The leader's role: it sends entries, counts acknowledgements, commits, confirms reads and hands over (Raft thesis 3.5, 3.6.2, 6.4). */
 
 import { assert, type LogIndex, type ReplicaId } from "../../base/index.ts";
 import {

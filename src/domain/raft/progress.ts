@@ -1,4 +1,4 @@
-/** What a leader knows about its followers: how far their logs are, and which rounds of reads they have answered. */
+/** A leader's record of its followers: how far their logs are, and which rounds of reads they have answered. */
 
 import type { LogIndex, ReplicaId } from "../../base/index.ts";
 
@@ -192,7 +192,7 @@ export class Progress {
 // Read index (Raft thesis 6.4) for many reads at once: those that arrive during a round of heartbeats share the next
 // one. When a quorum has answered a round, no other replica was leader at its start.
 
-/** Who asked: a follower, or null for this replica. `context` is the number that it gave the request. */
+/** The sender of a read request: a follower, or null for this replica. `context` is the number that it gave the request. */
 interface ReadAsker {
   readonly from: ReplicaId | null;
   readonly context: number;

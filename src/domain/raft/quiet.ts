@@ -14,7 +14,7 @@ import type { Message, MessageOf } from "./message.ts";
 import type { Progress } from "./progress.ts";
 import type { RaftState } from "./raft-state.ts";
 
-/** What a replica must know about its node to become quiet. */
+/** The facts about its node that a replica needs to become quiet. */
 export interface Surroundings {
   /** Number of ticks since the last message from the node of a replica. */
   silentTicks(replica: ReplicaId): number;

@@ -323,7 +323,7 @@ export class RaftNode {
 
   // Outputs.
 
-  /** What the host can do now. Call it until it is empty, and again after the next input. */
+  /** Returns the work that the host can do now. Call it until it is empty, and again after the next input. */
   takeReady(): Ready {
     const raft = this.#raft;
     if (raft.role === "leader") sendToAll(raft);

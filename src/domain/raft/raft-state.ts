@@ -179,7 +179,7 @@ export class RaftState {
     return this.leaderlessElections >= LAG_ELECTIONS || this.isLoneVoter;
   }
 
-  /** For how many election timeouts it has had no leader. */
+  /** The time that this replica has been without a leader, in election timeouts. */
   get leaderlessElections(): number {
     const { leader, ledTick, options, tick } = this;
     return leader === null ? (tick - ledTick) / options.electionTicks : 0;

@@ -1,4 +1,4 @@
-/** What a replica wants its host to do, which the host reads after each batch of inputs, and its status. */
+/** A replica's status, and the work that it has for its host. The host collects that work after each batch of inputs. */
 
 import type { LogIndex, ReplicaId } from "../../base/index.ts";
 import { isVoter } from "./configuration.ts";
@@ -57,7 +57,7 @@ export function statusOf(raft: RaftState) {
     /** Set if synced entries were lost up to this index; the replica does not vote until it has them again. */
     damagedUpTo: raft.damagedUpTo,
     isInstalling: raft.installing !== null,
-    /** What a leader knows about the other replicas; empty if this replica does not lead. */
+    /** The progress of the other replicas; empty if this replica does not lead. */
     peers: [...raft.progress.values()].map((progress) => ({
       replica: progress.replica,
       state: progress.state,

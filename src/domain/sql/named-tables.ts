@@ -18,7 +18,7 @@ interface Scope {
   readonly outer: Scope | null;
   /** The names of its common table expressions. PERF: few have any. */
   expressions: Set<string> | null;
-  /** What the commas at this point separate; null if that does not matter. */
+  /** The kind of list that commas separate at this point; null if that does not matter. */
   list: "tables" | "expressions" | null;
 }
 

@@ -56,7 +56,7 @@ function namesTable(sql: string, all: readonly Token[], i: number): boolean {
   return token.kind === "word" || behind === "." || [".", ",", "from", "join"].includes(before);
 }
 
-/** IS DISTINCT FROM 'text' */
+/** Whether the token follows IS DISTINCT FROM, where it is a value and not a table. */
 function isComparison(sql: string, all: readonly Token[], i: number): boolean {
   return wordAt(sql, all[i - 2]) === "distinct";
 }

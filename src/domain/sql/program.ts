@@ -87,7 +87,7 @@ export type StepOutcome =
   | { readonly ok: false; readonly error: SqlError; readonly kept?: KeptRows }
   | null;
 
-/** What a failed statement has changed before, if that stays, as with OR FAIL. */
+/** The changes that a failed statement made before it failed and that are kept, as with OR FAIL. */
 export interface KeptRows {
   readonly changes: number;
   readonly lastInsertRowid: bigint;
@@ -113,7 +113,7 @@ export type SqlRole = "read" | "write" | "system";
 
 // Limits for programs. Gateways, leaders and replicas share them, so that none refuses what another has accepted.
 
-/** What a client can do about a write that took too long beside others. */
+/** Advice for a client whose write held up others for too long. */
 export const LONG_WRITE_ADVICE =
   "split it. While others write, it only has WRITE_TIMEOUT (1 s by default). If it cannot be split, such as CREATE INDEX on a " +
   "large table, run it with `mycelium sql` on a node, which has ten times as long, or while nobody else writes, or give it " +

@@ -45,7 +45,7 @@ export class PackedRows implements Rows {
     if (this.isAlone && this.bytes.length > 0) freeBytes(this.bytes);
   }
 
-  /** For reading single values. */
+  /** Returns a reader for single values. */
   read(): PackReader {
     return new PackReader(this.bytes, "rows");
   }

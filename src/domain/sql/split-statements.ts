@@ -16,7 +16,7 @@ const MARKS = new Uint8Array(65_536);
 for (const mark of "'\"`[;-/") MARKS[mark.charCodeAt(0)] = 1;
 const [LINE_FEED, SEMICOLON, MINUS, SLASH, STAR] = [10, 59, 45, 47, 42];
 
-/** What was read of a statement. Only a trigger contains semicolons, and ends with END as the only word between two of them. */
+/** The splitter's state in a statement. Only a trigger contains semicolons; it ends with END as the only word between two of them. */
 type State = "start" | "explain" | "create" | "normal" | "trigger" | "semicolon" | "end";
 /** The next state after these words, and otherwise after any. */
 const AFTER: Readonly<Record<State, Readonly<Record<string, State>>>> = {

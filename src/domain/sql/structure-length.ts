@@ -7,14 +7,14 @@
 import { isOfWord, nextStart, tokenEnd } from "./tokenizer.ts";
 
 const [OPEN, CLOSE] = [40, 41];
-/** What a longer name or text counts for: only many of them do harm. */
+/** A name or text counts as at most this many characters, because only their number does harm. */
 const TOKEN_LENGTH_MAX = 64;
-/** What these words begin in a list is more than values. SQLite nests a row of COLLATE clauses without a limit. */
+/** A list with one of these words holds more than plain values. SQLite nests a row of COLLATE clauses without a limit. */
 const NO_VALUES = new Set(["collate", "over", "select", "with"]);
 
 /**
- * In letters, without blanks and comments; any number above `lengthMax` if it is more than that. The rows of VALUES and the list
- * behind IN do not count, as long as they have no SELECT, no window and no COLLATE.
+ * Returns the length of a statement in characters, without blanks and comments. Counting stops once it exceeds `lengthMax`. The rows of
+ * VALUES and the list after IN do not count, as long as they have no SELECT, no window and no COLLATE.
  */
 export function structureLength(sql: string, lengthMax = Number.POSITIVE_INFINITY): number {
   let length = 0;

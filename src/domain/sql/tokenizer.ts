@@ -14,7 +14,7 @@ export interface Token {
   readonly end: number;
 }
 
-/** What a character can be part of. Words may contain any letter beyond ASCII. */
+/** The classes of characters. Words may contain any letter beyond ASCII. */
 const [SPACE, LETTER, DIGIT, DOLLAR, OPENING] = [1, 2, 4, 8, 16];
 const [QUOTE, STAR, PLUS, MINUS, POINT, SLASH, BYTE_ORDER_MARK] = [39, 42, 43, 45, 46, 47, 0xfeff];
 const CLASSES = new Uint8Array(128);

@@ -87,14 +87,14 @@ export const SERVICE_ROUTE =
 const routeShape = matching(SERVICE_ROUTE, 576, "a route: a path or a host name in small letters");
 export const AUTHORITY_SIZE_BYTES_MAX = 2_048;
 const authorityShape = bytes(AUTHORITY_SIZE_BYTES_MAX);
-/** What a service is told to be, and what is recorded of it. */
+/** The fields of a service, both in the command that deploys it and in its record. */
 export const serviceFields = {
   file: digestShape,
   /** On how many nodes it runs; null for all. */
   instances: nullable(integer(1, 7)),
   memoryBytes: integer(16 * 1_048_576, 64 * 1_073_741_824),
   route: routeShape,
-  /** For the program, by name. */
+  /** The settings that the program gets, by name. */
   settings: record(text(4_096), 64),
 };
 const revisionShape = object({ operation: integer(1), revision: integer(1) });

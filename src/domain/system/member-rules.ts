@@ -231,9 +231,9 @@ function changeOwn(
 }
 
 /**
- * Who may vote on removing a member, and how many votes are needed.
- * More than half of the other validators of tiers 0 and 1 must agree, and at least two, so that no single one removes
- * an equal. Tier 2 has no vote, because one hostile validator of tier 1 could invite any number of them.
+ * Returns the members that may vote on removing a member, and how many votes are needed. More than half of the other validators of tiers 0
+ * and 1 must agree, and at least two, so that no single one removes an equal. Tier 2 has no vote, because one hostile validator of tier 1
+ * could invite any number of them.
  */
 export function removalVote(state: SystemState, node: NodeId) {
   const others = [...state.members.values()].filter(

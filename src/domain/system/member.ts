@@ -50,7 +50,7 @@ const announcementFields = {
   version: matching(/^[0-9A-Za-z.+-]*$/, 64, "a version"),
 };
 const anyAnnouncement = object(announcementFields);
-/** What a node reports about itself; can change with every start. */
+/** A node's description of itself, which can change with every start. */
 export type Announcement = TypeOf<typeof anyAnnouncement>;
 
 export const announcementShape: Shape<Announcement> = mapped(anyAnnouncement, (said, path) => {
@@ -101,13 +101,13 @@ export const memberListShape = object({
 });
 export type MemberList = TypeOf<typeof memberListShape>;
 
-/** For nodes without a replica of `system`, and for the file on disk. */
+/** Encodes the member list for nodes without a replica of `system`, and for the file on disk. */
 export const memberListCodec = codec(memberListShape, "member list", MEMBER_LIST_SIZE_BYTES_MAX);
 
 /** Domains of home and company networks. Nobody can own one of these names on the Internet. */
 export const PRIVATE_DOMAINS = ["local", "lan", "home", "home.arpa", "internal", "fritz.box"];
 
-/** What a node with this name is called in such networks, where clients reach it under these names, too. */
+/** Returns a node's host names in the private domains, under which clients can reach it, too. */
 export function localNamesOf(name: string): readonly string[] {
   const [label = ""] = name.toLowerCase().split(".");
   const isName = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(label);

@@ -62,9 +62,9 @@ export type RecoveryStep =
   | { readonly kind: "wait"; readonly forMs: number }
   /** The others have continued without this node, which can take over their data. */
   | { readonly kind: "follow"; readonly node: NodeId }
-  /** That node is linked with a node that does not answer here, which is therefore alive. */
+  /** `node` is linked with a node that does not answer here, so that one is alive. */
   | { readonly kind: "alive"; readonly node: NodeId }
-  /** That node has more data, or may lead while this one may not. */
+  /** `node` has more data, or may lead while this node may not. */
   | { readonly kind: "elsewhere"; readonly node: NodeId | null }
   | { readonly kind: "begin"; readonly lost: readonly NodeId[] };
 

@@ -37,8 +37,8 @@ export function isReservedPath(path: string): boolean {
 export const MANAGERS = "mycelium";
 
 /**
- * The setting that has services with the same value share a process. As a setting it needs no new field in commands and records:
- * older releases keep it like any other, and run the service alone.
+ * Services with the same value of this setting share a process. As a setting it needs no new field in commands and records: older releases
+ * keep it like any other, and run the service alone.
  */
 export const TOGETHER = "mycelium.together";
 
@@ -47,7 +47,7 @@ export function togetherOf(settings: ServiceRecord["settings"]): string {
   return settings[TOGETHER] ?? "";
 }
 
-/** How a program ends that may share this process. So the signature of the program also says with whom it runs. */
+/** Returns the last line of a program that may share this process. With it the program's signature also covers where it runs. */
 export function togetherLine(together: string): string {
   return together === "" ? "" : `// together: ${together}\n`;
 }
@@ -62,7 +62,7 @@ export function isOfService(group: string): boolean {
   return group.startsWith(databaseOfService(""));
 }
 
-/** For whom the network keeps the files of all services, and on how many members. */
+/** The holder under which the network keeps the files of all services, and the number of their copies. */
 export const SERVICES_HOLDER = "services";
 const COPIES = 3;
 

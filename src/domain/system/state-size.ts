@@ -8,7 +8,7 @@ import { type Refusal, refused } from "./refusal.ts";
 import { STATE_SIZE_BYTES_MAX, type SystemState } from "./system-state.ts";
 
 const COUNTED_BYTES_MAX = STATE_SIZE_BYTES_MAX / 2;
-/** For lengths and types. */
+/** The bytes that are counted for the length and type of each value. */
 const PART_SIZE_BYTES = 8;
 
 /** PERF: nothing in a state ever changes, so only what a command has replaced is measured again. */

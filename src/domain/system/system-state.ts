@@ -145,7 +145,7 @@ function map<K, V>(key: Shape<K>, value: Shape<V>, sizeMax: number): Shape<Reado
 
 /** A file that members keep for the network; see `domain/chunks`. */
 const fileShape = object({
-  /** For people. */
+  /** The name that people see. */
   name: text(255),
   sizeBytes: integer(),
   addedAtMs: timeShape,
@@ -174,7 +174,7 @@ const FIRST_SHARDS: ReadonlyMap<string, ShardRecord> = new Map([
 /** A program that the network runs; see `service-rules.ts`. */
 const serviceShape = object({
   ...serviceFields,
-  /** That the validator `deployer` has deployed `file`. */
+  /** Proof that the validator `deployer` has deployed `file`. */
   proof: programProofShape,
   deployer: nodeIdShape,
   /** The version before this one; null if there was none, or after going back. */

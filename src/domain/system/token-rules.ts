@@ -16,7 +16,7 @@ const KEPT_MS = 86_400_000;
 const TTL_MAX_MS = 366 * 86_400_000;
 /** Limit for valid tokens of one validator, so that it cannot fill the shared state. */
 const TOKENS_MAX = 500;
-/** Limit together with its revoked tokens for clients, which are remembered until they expire. */
+/** Limit for a validator's valid tokens plus its revoked tokens for clients, which are remembered until they expire. */
 const RECORDS_MAX = 2_000;
 const ID_SIZE_BYTES = 8;
 
@@ -89,7 +89,7 @@ function isOrphan(state: SystemState, { madeWith }: TokenRecord): boolean {
   return isSqlTokenRevoked(state, madeWith.id) || validatorIn(state, madeWith.issuer) === undefined;
 }
 
-/** Revokes the orphans, and theirs. One pass is enough, because a token is listed after the one with which it was made. */
+/** Revokes all orphans and the tokens made with them. One pass is enough, because a token is listed after its maker. */
 export function withoutOrphans(state: SystemState): SystemState {
   const tokens = new Map(state.tokens);
   const next = { ...state, tokens };

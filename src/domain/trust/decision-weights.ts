@@ -27,8 +27,8 @@ const DECIDERS_FOR_LIARS = 4;
 export const PARTICIPANTS_MAX = 255;
 
 /**
- * Who votes, with levelled weights, sorted by id. With four or more voters none has a third of the total. With fewer
- * all have the same weight, so that no single node can block the others.
+ * Returns the voters with levelled weights, sorted by id. With four or more voters none has a third of the total. With fewer all have the
+ * same weight, so that no single node can block the others.
  */
 export function decisionParticipants(raw: ReadonlyMap<NodeId, number>): readonly Participant[] {
   const heaviest = [...raw]
@@ -106,7 +106,7 @@ export interface Decider {
  */
 const JOIN_TOLERANCE_MS = 60_000;
 
-/** What is wrong with the participants, or null. `hasLeft` says whether a node was a member earlier. */
+/** Describes the problem with the participants; null if there is none. `hasLeft` says whether a node was a member earlier. */
 export function frozenProblem(
   frozen: readonly Participant[],
   openedAtMs: number,

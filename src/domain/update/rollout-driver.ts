@@ -34,7 +34,7 @@ export const rolloutFactsShape = object({
       verdict: verdictShape,
     }),
   ),
-  /** What the nodes last said of themselves, about any plan. */
+  /** The last report of each node, whichever plan it is about. */
   reports: list(reportShape, NODES_MAX),
   /** The node whose view this is. */
   driver: nodeShape,

@@ -84,7 +84,7 @@ function progressOf({ staging }: NodeUpdateView, wanted: string): number {
   return Math.min(100, Math.floor((100 * staging.doneBytes) / staging.totalBytes));
 }
 
-/** What this node has to do now. Before a switch it must claim it on exactly this version of the plan. */
+/** Returns this node's next duty. Before a switch the node must claim it on exactly this version of the plan. */
 export function dutyOf(plan: RolloutPlan, facts: NodeFacts): Duty {
   const report = reportOf(plan, facts, null);
   const isBelow = facts.view.floor < plan.stateFormat;
@@ -118,7 +118,7 @@ export interface StagingProgress {
   readonly totalBytes: number;
   /** Bytes that are verified and on disk. */
   readonly doneBytes: number;
-  /** Of these, bytes that were on disk before: in other cores or from an earlier attempt. */
+  /** The part of `doneBytes` that was on disk already: in other cores or from an earlier attempt. */
   readonly localBytes: number;
   /** Bytes received over the network: compressed from the origin, uncompressed from peers. */
   readonly peerBytes: number;

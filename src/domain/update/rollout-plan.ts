@@ -72,7 +72,7 @@ const planNodeShape = object({
   reason: reasonShape,
 });
 
-/** What changes while the rollout goes on. */
+/** The fields of a plan that change while the rollout goes on. */
 const courseFields = {
   state: planStateShape,
   /** Why the plan is in this state, or what it waits for; may be empty. */

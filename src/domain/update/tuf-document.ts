@@ -196,13 +196,13 @@ const targetsShape = object({
 });
 
 export interface TufDocument<T> {
-  /** For messages: "2.root.json". */
+  /** The document's name in messages, such as "2.root.json". */
   readonly name: string;
   readonly content: T;
   readonly signatures: readonly TufSignature[];
   /** The signed bytes: canonical JSON. */
   readonly message: Uint8Array;
-  /** As received. */
+  /** The document exactly as it was received. */
   readonly bytes: Uint8Array;
 }
 

@@ -34,7 +34,7 @@ export interface Frame {
 export const FRAME_NAME_LENGTH_MAX = 64;
 /** Size, kind, name length and id. */
 export const FRAME_HEAD_SIZE_BYTES = 10;
-/** What the size counts besides name and body. */
+/** The part of a frame's head that its size field counts, besides name and body. */
 const COUNTED_HEAD_SIZE_BYTES = FRAME_HEAD_SIZE_BYTES - 4;
 
 export function frameSizeBytes(frame: Frame): number {

@@ -14,7 +14,7 @@ const DEPTH_MAX = 64;
 const FIELD_COUNT_MAX = 64;
 /** Limit for the text and all parsed values. */
 const WEIGHT_BYTES_MAX = 48 << 20;
-/** What JavaScriptCore needs for a list or an object, and for each thing in it. */
+/** The memory that JavaScriptCore needs for a list or an object, and for each item in it. */
 const CONTAINER_SIZE_BYTES = 80;
 const ITEM_SIZE_BYTES = 16;
 /** Longer strings of a large message are not copied. */
@@ -28,7 +28,7 @@ const LIST_END = 0x5d;
 const OBJECT_START = 0x7b;
 const OBJECT_END = 0x7d;
 const LETTER_U = 0x75;
-/** What a backslash and a letter mean. */
+/** Maps the letter after a backslash to the character that it stands for. */
 const ESCAPES = new Uint8Array(256);
 for (const [i, letter] of [...'"\\/bfnrt'].entries()) {
   ESCAPES[letter.charCodeAt(0)] = '"\\/\b\f\n\r\t'.charCodeAt(i);

@@ -125,21 +125,21 @@ export function nullable<T>(shape: Shape<T>): Shape<T | null> {
   return described(schema, (value, path) => (value === null ? null : shape(value, path)));
 }
 
-/** For a key that may be absent. */
+/** The shape of a key that may be absent. */
 export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
   const check = (value: unknown, path: string) =>
     value === undefined ? undefined : shape(value, path);
   return described(shape.schema, check, true);
 }
 
-/** For a key that writers of an earlier release lack: `before` is what they meant. */
+/** The shape of a key that earlier releases do not write. If it is absent, it has the value `before`. */
 export function added<T>(shape: Shape<T>, before: T): Shape<T> {
   const check = (value: unknown, path: string) =>
     value === undefined ? before : shape(value, path);
   return described(shape.schema && { ...shape.schema, default: before }, check, true);
 }
 
-/** For a field with another name in the data. */
+/** The shape of a field that has the name `key` in the data. */
 export function named<T>(key: string, shape: Shape<T>): Shape<T> {
   return Object.assign((value: unknown, path: string) => shape(value, path), shape, { key });
 }

@@ -30,7 +30,7 @@ export class MemorySystem {
     this.state = genesisState(network);
   }
 
-  /** As one node has it. */
+  /** Returns the service as the node with this key uses it. */
   of(key: NodeKey): SystemService {
     return {
       state: () => this.state,

@@ -46,7 +46,7 @@ const PAUSE_MAX_MS = 16_000;
 interface DownloadParts extends Pick<Host, "clock" | "logger"> {
   /** The name by which other members know it. */
   readonly file: string;
-  /** For messages: "version 0.2.0". */
+  /** The file's name in messages, such as "version 0.2.0". */
   readonly what: string;
   readonly missing: MissingChunks;
   readonly peers: LinkedPeers;

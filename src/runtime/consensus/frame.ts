@@ -131,7 +131,7 @@ export function isRefusal(error: MyceliumError): boolean {
 
 // Which messages of other members a replica accepts, and which entries in them.
 
-/** What members without a vote send, too: answers to their leader, and requests for reads. */
+/** The messages that members without a vote may send, too: answers to their leader, and requests for reads. */
 const OF_EVERY_REPLICA: ReadonlySet<Message["kind"]> = new Set([
   "appendResponse",
   "heartbeatResponse",

@@ -49,7 +49,7 @@ const READY_POLLS_MAX = 500;
 /** A leader that is not ready after so many election timeouts hands over. */
 const UNREADY_ELECTIONS_MAX = 8;
 
-/** A node is shunned for so many election timeouts, and no longer, because maybe only its log can win. */
+/** A node is shunned for this many election timeouts. The time is limited, because maybe only its log can win. */
 const SHUNNED_ELECTIONS = 16;
 
 export interface GroupHost extends Pick<Host, "clock" | "logger"> {

@@ -54,7 +54,7 @@ const promiseShape = object({
 });
 export type ReplicaPromise = TypeOf<typeof promiseShape>;
 
-/** What a replica found on disk at its start. */
+/** The state that a replica found on disk at its start. */
 export interface RecoveredReplica {
   readonly replica: ReplicaId;
   readonly term: Term;
@@ -66,7 +66,7 @@ export interface RecoveredReplica {
 
 type Promised = Omit<ReplicaPromise, "seal">;
 
-/** What a message promises, which must be durable before it is sent; null if it promises nothing. */
+/** Returns the promise in a message, which must be durable before the message is sent; null if it makes none. */
 function promiseIn(group: GroupId, message: Message): Promised | null {
   const { from: replica, kind, term } = message;
   const vote = (candidate: ReplicaId): Promised => {

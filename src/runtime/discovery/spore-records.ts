@@ -39,7 +39,7 @@ const heardShape = object({ record: owned(SIGNED_RECORD_BYTES_MAX), seenAtMs: ti
 export type HeardRecord = TypeOf<typeof heardShape>;
 const bundleShape = object({ records: list(heardShape, RECORDS_MAX) });
 
-/** As many records as fit `sizeBytesMax`, the most recently seen first. */
+/** Encodes as many records as fit into `sizeBytesMax`, the most recently seen first. */
 export function encodeBundle(heard: readonly HeardRecord[], sizeBytesMax: number): Uint8Array {
   const recent = [...heard].sort((a, b) => b.seenAtMs - a.seenAtMs).slice(0, RECORDS_MAX);
   const records: HeardRecord[] = [];

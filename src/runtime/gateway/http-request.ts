@@ -1,6 +1,6 @@
 /**
- * What the gateway reads of an HTTP request besides its body: which row of the request table it asks for, how fresh its
- * reads must be, the ids of its writes, whether a web page may see the answer, and who sends it.
+ * Reads the parts of an HTTP request other than its body: which row of the request table it asks for, how fresh its reads must be, the ids
+ * of its writes, whether a web page may see the answer, and who sends it.
  */
 
 import { createHash, createHmac } from "node:crypto";
@@ -44,7 +44,7 @@ export function pathOf(url: string): string {
   return query < 0 ? url.slice(start) : url.slice(start, query);
 }
 
-/** What follows "?". `new URL` throws for some names that a client can give in its header Host. */
+/** Parses the query of a URL. `new URL` is not used, because it throws for some Host headers that a client can send. */
 export function queryOf(url: string): URLSearchParams {
   const start = url.indexOf("?");
   return new URLSearchParams(start < 0 ? "" : url.slice(start));

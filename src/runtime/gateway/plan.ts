@@ -30,8 +30,8 @@ const PIECE_COUNT_MAX = 5_000;
 const LONG_SIZE_BYTES = 6 << 20;
 
 /**
- * What the gateway must know about a statement. A SAVEPOINT begins a transaction if none is open, RELEASE may end it,
- * and ROLLBACK TO counts as a read.
+ * The kinds of statement that the gateway tells apart. A SAVEPOINT begins a transaction if none is open, RELEASE may end it, and ROLLBACK
+ * TO counts as a read.
  */
 export type StatementKind =
   | { readonly type: "read" }
@@ -218,7 +218,7 @@ type Count = "changes" | "rowid" | "total";
 /** With the connection state that the statement reads and changes; see `ConnectionMemory`. */
 export type JudgedStatement = StatementKind & {
   readonly counts?: Count;
-  /** What it sets of the same. */
+  /** The part of that state that the statement sets. */
   readonly writes?: "changes" | "rowid";
   /** Whether it turns foreign keys on or off. */
   readonly foreignKeys?: boolean;

@@ -36,7 +36,7 @@ export interface SocketPeer {
   bufferedBytes(): number;
 }
 
-/** What a session needs of its gateway. */
+/** The parts of its gateway that a session uses. */
 export interface SocketHost {
   readonly clock: Clock;
   readonly limits: GatewayLimits;

@@ -53,13 +53,13 @@ export interface Call {
   readonly sender: string;
   /** Throws Refusal once the client's token is no longer valid. A request can be made to last for days. */
   readonly checkToken: () => unknown;
-  /** For answers that clients have not received yet. */
+  /** The memory for answers that clients have not received yet. */
   readonly answers: SharedRoom;
   /** Whether the client has no more SQL for this stream. */
   readonly endsStream?: boolean;
 }
 
-/** What all streams share. Limits the number of those with state: `take` throws Refusal if there are too many. */
+/** Limits the number of streams that have state. All streams share it, and `take` throws Refusal if there are too many. */
 export interface StreamRoom {
   take(sender: string): void;
   giveBack(sender: string): void;

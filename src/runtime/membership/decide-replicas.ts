@@ -18,7 +18,7 @@ import { voteWeight } from "../../domain/trust/index.ts";
 /** Raft's list of learners is limited; further nodes read through others. */
 const LEARNERS_MAX = 256;
 
-/** What people want of groups: settings of the network. */
+/** The network's settings that concern the replicas of groups. */
 export type Wishes = Pick<Config, "replaceAfterMs" | "voters">;
 
 export interface PlacementInput {

@@ -56,7 +56,7 @@ export interface JoinOptions {
   readonly replySecret: Uint8Array;
 }
 
-/** What the new node remembers until the reply arrives. */
+/** The state that a new node keeps until the reply arrives. */
 export interface PendingEnrolment {
   /** The body for POST /enrol at one of the token's addresses. */
   readonly body: Uint8Array;
@@ -166,7 +166,7 @@ function refusal(code: ErrorCode, reason: string): MyceliumError {
 
 const ENROL_REQUEST_SIZE_BYTES_MAX = 32_768;
 export const ENROL_REPLY_SIZE_BYTES_MAX = MEMBER_LIST_SIZE_BYTES_MAX + 1_048_576;
-/** What the sealed box is for. */
+/** The purpose with which the reply's box is sealed. */
 export const ENROL_BOX_PURPOSE = "enrol";
 const GENESIS_MAX = 65_536;
 const GRANT_MAX = 16_384;
@@ -188,7 +188,7 @@ const replyShape = object({
 type EnrolReply = TypeOf<typeof replyShape>;
 const contentShape = object({
   genesis: owned(GENESIS_MAX),
-  /** That of the founders. */
+  /** The isolation key with which the network was founded. */
   isolationKey: owned(32, 32),
   /** The file of a node that has a later one. */
   renewedKey: added(nullable(owned(256)), null),

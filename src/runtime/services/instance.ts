@@ -35,7 +35,7 @@ const PAGE_MS = 3_000;
 /** Pause after the first failure; doubles with each that follows. */
 const RETRY_MIN_MS = 250;
 const RETRY_MAX_MS = 30_000;
-/** For how long a replaced process may go on with what it answers. */
+/** A replaced process has this long to finish its answers. */
 const RETIRE_MS = 30_000;
 /** A process that ran so long is not counted as a failed start when it ends. */
 const STEADY_MS = 60_000;
@@ -254,7 +254,7 @@ export class Instance {
     this.#failed(reason, running.child);
   }
 
-  /** Of a message of several lines the first says enough; the service has printed the others. */
+  /** Notes a failure. Only the first line of the message is kept, because the service has printed the others. */
   #failed(message: string, child: ServiceProcess | null): void {
     const [reason = ""] = message.split("\n", 1);
     const { clock, logger, onChange } = this.#parts;

@@ -3,7 +3,7 @@
 import type { NodeId } from "../../base/index.ts";
 import type { ServiceRecord } from "../../domain/system/index.ts";
 
-/** So many failures in a row make a version unfit on a node. */
+/** After this many failures in a row a version counts as unfit on a node. */
 export const FAILURES_MAX = 3;
 /** A version that no node can run is given up for the one before it within this time of its deployment. */
 const TRIAL_MS = 300_000;

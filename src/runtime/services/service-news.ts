@@ -1,4 +1,4 @@
-/** What nodes tell each other of the services that they run. */
+/** The messages in which nodes tell each other which services they run. */
 
 import {
   added,
@@ -12,7 +12,7 @@ import {
   text,
 } from "../../domain/wire/index.ts";
 
-/** What a node says of its services. */
+/** A node's report on its services. */
 const viewShape = object({
   /** Why it can run none; null if it can. */
   obstacle: nullable(text(1_000)),

@@ -102,7 +102,7 @@ export class Services implements Component {
   /** From when on this node runs the managers if it is its turn. */
   #managersAtMs: number;
   readonly #instances = new Map<string, Instance>();
-  /** What linked nodes run, by the names of services. */
+  /** The services that each linked node runs, by name. */
   readonly #others = new Map<NodeId, Told>();
   readonly #looks: Rounds;
   readonly #starts = new Turns(STARTS_MAX);
@@ -110,7 +110,7 @@ export class Services implements Component {
   readonly #router: ServiceRouter;
   /** Nodes that had a link since this one started. */
   readonly #met = new Set<NodeId>();
-  /** What the others were told last. */
+  /** The last report that was sent to the other nodes. */
   #told = "";
   /** At a stop other nodes take over first, as if this one could run no services. */
   #isStopping = false;
@@ -270,7 +270,7 @@ export class Services implements Component {
     });
   }
 
-  /** What each reachable node says of a service, with its memory as of now. */
+  /** Asks each reachable node for the state of its services, with their current memory. */
   async look(): Promise<readonly (readonly [NodeId, View])[]> {
     const { grant, transport } = this.#parts;
     const asked = [...this.#others].map(async ([node, { obstacle, running }]) => {
@@ -281,7 +281,7 @@ export class Services implements Component {
     return [[grant.member, this.#view()], ...(await Promise.all(asked))];
   }
 
-  /** What a service has printed on a node after this line; nothing if the node cannot be reached. */
+  /** Returns the lines that a service has printed on a node after line `after`; none if the node cannot be reached. */
   async linesOf(name: string, node: NodeId, after: number): Promise<readonly Line[]> {
     const { grant, transport } = this.#parts;
     if (node === grant.member) return this.#instances.get(name)?.linesAfter(after) ?? [];

@@ -29,7 +29,7 @@ export const SHARD_LIMITS = {
   ownerHoldMs: 10_000,
   /** How long a writing statement may take while nobody waits for it. */
   longWriteMs: 60_000,
-  /** So many log entries of a change are written even if others have waited enough. The largest request needs as many. */
+  /** This many log entries of a change are written even if others have waited too long. The largest request needs that many. */
   loggedPartsMin: 8,
   /** Time limit of a first attempt, after which a write is set aside. */
   quickWriteMs: 50,

@@ -119,7 +119,7 @@ const sessionId = text(64);
 
 const contextShape = object({ timeMs: integer(), seed: bytes(16, 16) });
 
-/** What a transaction sends at the start of a turn. */
+/** The message that a transaction sends at the start of a turn. */
 const openingShape = object({
   role: oneOf("read", "write", "system"),
   /** The client to which its time is charged. */

@@ -48,7 +48,7 @@ interface OpenBatch {
   readonly timeMs: number;
   readonly committed: () => void;
   readonly abandoned: (error: MyceliumError) => void;
-  /** Null if others must wait for it, however long it takes. */
+  /** Limits how long others wait for this batch; null if they must wait however long it takes. */
   readonly hold: Hold | null;
 }
 

@@ -119,7 +119,7 @@ export class Shard {
     return encodeAnswers(answers);
   }
 
-  /** Tells a gateway before its timeout that its writes still wait, so that it does not give them up behind long work. */
+  /** Tells the client's node, before its timeout, that its writes still wait, so that it does not give them up behind long work. */
   #inTime(answer: Promise<Uint8Array>): Promise<Uint8Array> {
     const { clock, limits } = this.#options;
     return new Promise((resolve, reject) => {

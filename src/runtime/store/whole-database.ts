@@ -1,9 +1,9 @@
 /**
- * What concerns a shard's whole database: the search for damage, and its replacement by `mycelium restore`.
+ * Operations on a shard's whole database: the search for damage, and its replacement by `mycelium restore`.
  *
- * The search reads all of it in small steps, soon after a start and then regularly, while other replicas are probably
- * intact. A leader writes nothing before its first complete check: its changes depend on its own pages, and the others
- * could not apply changes of damaged ones.
+ * The search reads all of it in small steps, soon after a start and then regularly, while other replicas are probably intact. A leader
+ * writes nothing before its first complete check: its changes depend on its own pages, and the others could not apply changes of damaged
+ * ones.
  */
 
 import { EMPTY_BYTES, errorCodeOf, MyceliumError, unlessRefused } from "../../base/index.ts";

@@ -23,7 +23,7 @@ export interface WriteTask {
   readonly position: number;
   /** Whether it is known to need a transaction of its own. */
   alone: boolean;
-  /** What it had to wait for. */
+  /** The long work for which this request had to wait. */
   heldUpBy: LongWork | null;
   readonly resolve: (result: ProgramResult) => void;
   /** NOT_LEADER means certainly not applied; OUTCOME_UNKNOWN that it may have been or still will be. */

@@ -1,7 +1,7 @@
 /**
- * Whether this replica of `system` is up to date. Otherwise a node that was away could still answer removed members.
- * It is, from a strong read with the current leader until some seconds after that leader is lost. Without a quorum a
- * node uses the state that it has.
+ * Tracks whether this replica of `system` is up to date, so that a node that was away does not answer removed members. A replica is up to
+ * date from a strong read with the current leader until some seconds after that leader is lost. Without a quorum a node uses the state
+ * that it has.
  */
 
 import { calledBack, unlessRefused } from "../../base/index.ts";
@@ -10,7 +10,7 @@ import type { Clock } from "../../ports/index.ts";
 interface CurrencyOptions {
   readonly clock: Clock;
   readonly hasLeader: () => boolean;
-  /** A strong read. */
+  /** Performs a strong read. */
   readonly confirm: () => Promise<unknown>;
   /** How long this node has not been linked with a quorum; 0 while it is. */
   readonly quorumUnseenMs: () => number;
@@ -18,7 +18,7 @@ interface CurrencyOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** For how long the state counts as up to date after the leader was lost: the time of an election. */
+/** The state still counts as up to date for this long after the leader was lost, which is the time of an election. */
 const KEPT_MS = 3_000;
 /** How long a request waits at most. */
 const WAIT_MS = 3_000;

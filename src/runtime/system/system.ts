@@ -65,7 +65,7 @@ export class System {
   readonly #currency: Currency;
   readonly #clock: Clock;
   readonly #commands = new RateLimit(COMMANDS_PER_SECOND_MAX);
-  /** Half as many, so that one member cannot use up what this node may pass on. */
+  /** A member may ask half as often as this node may send commands, so that one member cannot use up this node's limit. */
   readonly #asks = new RateLimit(COMMANDS_PER_SECOND_MAX / 2);
   /** When members may send the next large command, in monotonic milliseconds. */
   readonly #largeAgainAtMs = new Map<NodeId, number>();
@@ -155,7 +155,7 @@ export class System {
     return COMPARE_MS;
   }
 
-  /** What a node passes on for others is counted apart, so that they cannot keep it from sending its own commands. */
+  /** Commands that a node passes on for others are counted separately, so that they cannot keep it from sending its own. */
   #countCommand(from: NodeId, command: SignedPart): void {
     const nowMs = this.#clock.monotonicMs();
     const sizeBytes = command.payload.length;
@@ -166,7 +166,7 @@ export class System {
     if (isLarge) this.#largeAgainAtMs.set(from, nowMs + sizeBytes / LARGE_BYTES_PER_MS);
   }
 
-  /** Nothing is passed on that the leader would count as a command of this node. */
+  /** Refuses to pass on a command that the leader would count as this node's own. */
   #countAsk(from: NodeId, command: SignedPart): void {
     if (!this.#asks.admits(from, this.#clock.monotonicMs())) throw tooOften(from);
     if (command.payload.length <= SMALL_SIZE_BYTES && authorOf(command) === from) return;
@@ -197,7 +197,7 @@ export function installedOf({ found }: SavedState): SnapshotMeta | null {
 // Shard `system` for the other parts of a node. Commands are sent to the leader, and sent again if it changes. That is
 // safe because commands are numbered, and each number of a node takes effect only once. So a node sends one at a time.
 
-/** For `LeaderSearch`. */
+/** The time limits of `LeaderSearch`. */
 const LIMITS = { retryMs: 10_000, cutOffMs: 2_000 };
 /** Time limit for an answer of the leader. */
 const FORWARD_TIMEOUT_MS = 5_000;

@@ -41,7 +41,7 @@ export interface DecisionOptions
 const ROUND_MS = 500;
 /** Time between rounds later, when votes may take operators days. Changes of the shard start a round anyway. */
 const WAIT_MS = 10_000;
-/** For how long after an opening `ROUND_MS` applies. */
+/** `ROUND_MS` applies for this long after an opening. */
 const BUSY_MS = 20_000;
 /** How long this node waits for late commits before it reveals. */
 const GRACE_MS = 1_000;

@@ -1,4 +1,4 @@
-/** What rollouts need from the rest of the node. */
+/** The parts of the node that rollouts depend on. */
 
 import type { NodeId } from "../../base/index.ts";
 import type { Config } from "../../domain/config/index.ts";
@@ -38,7 +38,7 @@ export interface NetworkView {
   readonly managers: NodeId | null;
   /** The participants of decisions: all validators, with levelled weights. */
   participants(): readonly Participant[];
-  /** What is wrong with the participants in another node's opening; null if they are right. */
+  /** Describes the problem with the participants in another node's opening; null if they are right. */
   objection(frozen: readonly Participant[], openedAtMs: number): string | null;
   /** The versions that the members run: what they reported, or else what they announced. */
   versions(reported: ReadonlyMap<NodeId, { readonly version: string }>): readonly string[];

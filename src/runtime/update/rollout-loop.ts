@@ -64,7 +64,7 @@ export class RolloutLoop {
   readonly #check: ReleaseCheck;
   readonly #rounds: Rounds;
   #busy: "staging" | "switching" | null = null;
-  /** What the managers had to do when this node last looked, and since when. */
+  /** The task that was due for the managers at this node's last check, and since when. */
   #due = { what: "", sinceMs: 0 };
   #retryAfterMs = 0;
   #progressAfterMs = 0;

@@ -1,4 +1,4 @@
-/** What operators and the managers can do about updates, on any validator. Each throws the reason why it is not possible. */
+/** The actions on updates that operators and the managers can take on any validator. Each throws an error if it is not possible. */
 
 import { errorCodeOf, MyceliumError, type NodeId } from "../../base/index.ts";
 import {
@@ -35,12 +35,12 @@ export class RolloutOperator {
     this.#parts = parts;
   }
 
-  /** For the managers: what the next step depends on. */
+  /** Returns the facts from which the managers decide the next step. */
   facts(): Promise<RolloutFacts> {
     return this.#parts.planner.facts();
   }
 
-  /** For the managers: see `RolloutPlanner`. */
+  /** Carries out a step that the managers have decided on; see `RolloutPlanner`. */
   carryOut(task: RolloutTask): Promise<boolean> {
     return this.#parts.planner.carryOut(task);
   }

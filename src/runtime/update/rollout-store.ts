@@ -19,7 +19,7 @@ export interface RolloutRows extends PlanRevision {
 export class RolloutStore {
   readonly #system: RolloutOptions["system"];
   readonly #view: RolloutOptions["view"];
-  /** What was decoded last, and from what. Most changes of the shard are about other things. */
+  /** Caches the last decoded plan with its source, because most changes of the shard are about other things. */
   #plan: { readonly from: SystemState["rollout"]; readonly plan: RolloutPlan } | null = null;
   #reports: {
     readonly from: SystemState["reports"];

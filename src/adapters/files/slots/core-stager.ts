@@ -120,7 +120,7 @@ function actionOf({ version }: StagedCore): string {
   return `stage version ${version}`;
 }
 
-/** For the record, metadata and an index. */
+/** Extra disk space for the slot record, the release's metadata and its chunk index. */
 const MARGIN_SIZE_BYTES = 8 * 1_048_576;
 /** Unit of `stat.blocks` on every file system. */
 const BLOCK_SIZE_BYTES = 512;

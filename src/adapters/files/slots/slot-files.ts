@@ -63,7 +63,7 @@ export class SlotFiles {
     });
   }
 
-  /** For changes that also concern files. While `step` runs, nobody else changes the record. */
+  /** Runs `step` under the lock, so that nobody else changes the record while `step` changes the files. */
   locked<T>(step: (write: (record: SlotRecord) => Promise<void>) => Promise<T>): Promise<T> {
     return storing("change the slots", () =>
       whileLocked(join(this.slots, "lock"), () => step((record) => this.#write(record))),

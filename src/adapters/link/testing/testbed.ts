@@ -1,4 +1,4 @@
-/** What the tests of this folder are made on: real transports on loopback. Used by tests only. */
+/** The testbed for the tests of this folder: real transports on loopback. */
 
 import { randomBytes } from "node:crypto";
 import { until as untilTrue } from "../../../../test/until.ts";

@@ -61,7 +61,7 @@ export class FaultyDisk implements Disk {
     this.operationsLeft--;
   }
 
-  /** What a power cut leaves: each sector that was not synced is old, new, or (rarely) garbage. */
+  /** Simulates a power cut: each sector that was not synced ends up old, new, or (rarely) as garbage. */
   cutPower(random: Random): void {
     for (const [name, file] of this.files) {
       if (!file.directorySynced && random.below(2) === 0) {

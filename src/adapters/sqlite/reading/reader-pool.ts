@@ -25,11 +25,11 @@ import { ReaderEnded, ReaderProcess, readersClosed } from "./reader-process.ts";
 import { sizeOf } from "./reader-wire.ts";
 import { type ReaderFile, type Readers, SNAPSHOT_COUNT_MAX, snapshotsFull } from "./readers.ts";
 
-/** What the quick process, which serves everybody, takes and answers at most. */
+/** Size limit for requests and answers of the quick process, which all clients share. */
 const QUICK_SIZE_MAX = 1_048_576;
 const LONGER_MS = 1_000;
 const LANE_PROCESS_COUNT_MAX = 2;
-/** For snapshots. One client may have half of them, see `SharedRoom`. */
+/** Limit for processes that hold snapshots. One client may have half of them, see `SharedRoom`. */
 const SNAPSHOT_PROCESS_COUNT_MAX = 8;
 /** Reads that the quick process has at once, so that it never waits for the next. */
 const QUICK_COUNT_MAX = 16;

@@ -21,7 +21,7 @@ const PLANNED = { columnCount: 2_500, timeMs: 500 };
 
 const JSON_FUNCTION = /^(?:json|->)/i;
 
-/** What statements do, as the authorizer saw it. */
+/** The actions of statements that the authorizer has noticed. */
 export interface Seen {
   /** Tables that they and their triggers write to. */
   readonly written: readonly string[];
@@ -63,7 +63,7 @@ export class Gate {
     }
   }
 
-  /** Of the statements that were compiled since the last call. */
+  /** Returns the actions of the statements that were compiled since the last call. */
   takeSeen(): Seen {
     const seen = { written: [...this.#written], usesJson: this.#usesJson };
     this.#written.clear();

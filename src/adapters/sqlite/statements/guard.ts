@@ -4,7 +4,7 @@ import type { DatabaseSync, SQLInputValue } from "node:sqlite";
 import type { BatchContext } from "../../../domain/replication/index.ts";
 import { bystander } from "../connection.ts";
 
-/** What the request under way has done so far. */
+/** The effects that the current request has had so far. */
 export interface Effects {
   /** Rows inserted, updated and deleted, by triggers too, also those undone since. */
   readonly changes: number;
@@ -23,7 +23,7 @@ export interface StatementLimits {
   readonly memoryBytes: number;
   /** If the process still grows by this much, it exits with status 81. 0 for processes that do more than answer reads. */
   readonly fatalBytes: number;
-  /** For sorts and indexes that do not fit into the cache. */
+  /** Limit for the temporary files of sorts and indexes that do not fit into the cache. */
   readonly temporaryBytes: number;
 }
 

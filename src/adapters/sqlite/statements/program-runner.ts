@@ -100,7 +100,7 @@ export function openParts(db: DatabaseSync, plans: PlanCache, isAlone = false): 
 
 export interface RunOptions {
   readonly role: SqlRole;
-  /** For the whole program; 0 for no deadline. */
+  /** Time limit for the whole program; 0 means none. */
   readonly deadlineMs: number;
   /** Steps that are not run, but fail with this error and roll back the client's transaction. */
   readonly rollbacks?: ReadonlyMap<number, SqlError> | undefined;

@@ -103,7 +103,7 @@ export function givenBytes({ args, namedArgs }: Statement): number {
   return rowSize([...args, ...namedArgs.map(([, value]) => value)], Buffer.byteLength);
 }
 
-/** What values take in memory. */
+/** Estimates the memory that a row's values take, in bytes. */
 function rowSize(row: readonly SqlValue[], sizeOfText = textSize): number {
   let size = 0;
   for (const value of row) {
@@ -115,8 +115,8 @@ function rowSize(row: readonly SqlValue[], sizeOfText = textSize): number {
 }
 
 /**
- * What a text takes. It is in memory as bytes twice, and in JavaScript, where one with any letter beyond ASCII has two bytes
- * for each: so a third of all three.
+ * Estimates the memory of one copy of a text, as the average of three copies: two as UTF-8 bytes, and one in JavaScript, where a text with
+ * any letter beyond ASCII takes two bytes per letter.
  */
 function textSize(text: string): number {
   const sizeBytes = Buffer.byteLength(text);

@@ -27,13 +27,13 @@ const COLUMN_SIZE = 64;
 const CLASSIFIED_COUNT_MAX = 4_000;
 /** A statement is large if it needs more than this in memory, with all definitions. It may then have 10,000 constants. */
 const LARGE_SIZE = 2_097_152;
-/** What a letter of such a statement needs there. */
+/** The estimated memory, in bytes, that each character of a compiled statement needs. */
 const LETTER_SIZE = 32;
 
 export interface PreparedStatement extends Seen {
   readonly statement: StatementSync;
   readonly columns: readonly Column[];
-  /** What the names of its columns take in memory, about. */
+  /** The approximate memory that its column names take, in bytes. */
   readonly columnsSize: number;
   readonly parameterCount: number;
   /** The names of its named parameters by position; null for a plain "?" or "?1". Empty when none is named. */
@@ -68,7 +68,7 @@ export class StatementCache {
   readonly #db: DatabaseSync;
   readonly #gate: Gate;
   readonly #guard: Guard;
-  /** What all definitions need in memory; null when it is not known. */
+  /** The memory that the whole schema needs, in bytes; null when it is not known. */
   #schemaSize: number | null = null;
   readonly #byRole: Record<SqlRole, Map<string, PreparedStatement>> = {
     read: new Map(),

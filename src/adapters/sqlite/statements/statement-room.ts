@@ -1,6 +1,6 @@
 /**
- * What one statement of a client may use of this machine, and the errors of those that used more. One request must not
- * raise a node's memory by more than 64 MiB, of which its text, its arguments and a reader that starts for it take a part.
+ * Resource limits for one statement of a client, and the errors for statements that exceed them. One request must not raise a node's
+ * memory by more than 64 MiB, including its text, its arguments and a reader that starts for it.
  */
 
 import type { DatabaseSync } from "node:sqlite";
@@ -29,7 +29,7 @@ const WRITER_BYTES = 41 * MIB;
 const WRITER_AND_ARGUMENTS_BYTES = 54 * MIB;
 /** The writer cannot end itself, and SQLite parses JSON in one step into several times its size. */
 export const WRITTEN_JSON_SIZE_MAX = 5 * MIB;
-/** For sorts and indexes that do not fit into the cache. */
+/** Limit for the temporary files of sorts and indexes that do not fit into the cache. */
 export const TEMPORARY_BYTES = 256 * MIB;
 
 /**
@@ -61,8 +61,8 @@ export function isTooLongToWrite(sql: string): boolean {
 }
 
 /**
- * For definitions and what each connection of each process makes of them: up to fifty times their text, if that has long
- * lists. An ordinary table with two indexes needs 1,200 bytes.
+ * Size limit for the schema: its text plus its parsed form, which each connection keeps. The parsed form can be fifty times as large as a
+ * text with long lists. An ordinary table with two indexes needs 1,200 bytes.
  */
 const SCHEMA_BYTES_MAX = 10 * MIB;
 const SCHEMA_BYTES = "SELECT mycelium_schema_bytes() + total(octet_length(sql)) FROM sqlite_schema";
@@ -78,7 +78,7 @@ const SHORT =
   /^\s*CREATE\s+(?:(?:UNIQUE\s+)?INDEX|TABLE\s+(?:IF\s+NOT\s+EXISTS\s+)?["\w]+\s*\()[\s\S]{1,900}$/i;
 const SHORT_BYTES_MAX = MIB / 8;
 
-/** For the schema changes of a request. PERF: measuring reads all definitions, so one measurement serves many short ones. */
+/** Limits how far a request may grow the schema. PERF: measuring reads all definitions, so one measurement serves many short ones. */
 export class SchemaRoom {
   /** At least so many bytes are free. Set it to 0 when a rollback may have brought back what was dropped. */
   leftBytes = 0;

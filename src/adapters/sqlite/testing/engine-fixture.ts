@@ -1,4 +1,4 @@
-/** For tests of this folder: the guard compiled once per process, engines in directories of their own. */
+/** Fixtures for the tests of this folder: the guard, compiled once per process, and engines in directories of their own. */
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -124,7 +124,7 @@ export class Replica {
   }
 }
 
-/** What a step came to, short: rows, or the error's code. */
+/** Reduces each step's outcome to its rows or its error code. */
 export function brief(outcomes: readonly StepOutcome[]): unknown[] {
   return outcomes.map((outcome) => {
     if (outcome === null) return null;

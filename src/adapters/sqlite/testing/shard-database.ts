@@ -1,4 +1,4 @@
-/** For tests of this folder: whole databases of a shard, and what is asked of them. */
+/** Fixtures for the tests of this folder: complete shard databases, and requests for them. */
 
 import {
   asGroupId,

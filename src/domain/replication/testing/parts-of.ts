@@ -1,4 +1,4 @@
-/** For tests of databases: requests as the parts of a bundle. */
+/** Turns requests into the parts of a bundle, for tests of databases. */
 
 import { type BundlePart, encodeBundle, type Request } from "../batch.ts";
 

@@ -37,7 +37,7 @@ export class ChunkNode {
     replaceAfterMs: 600_000,
   };
   freeBytes = GIB;
-  /** What it serves in place of the truth. */
+  /** Changes the bytes that this node serves, so that a test can make it lie. */
   falsify: (bytes: Uint8Array) => Uint8Array = (bytes) => bytes;
   /** How long it takes for each answer, by method. */
   delaysMs: Readonly<Record<string, number>> = {};
@@ -97,14 +97,14 @@ export class ChunkNode {
     chunks.start();
   }
 
-  /** As by kill -9. */
+  /** Ends the node as kill -9 would. */
   crash(): void {
     this.host.kill();
     this.#world.network.detach(this.id, false);
     this.#chunks = null;
   }
 
-  /** As `mycelium file put`. */
+  /** Adds a file as `mycelium file put` would. */
   async put(content: Uint8Array, copies = 3, holder = "operator") {
     this.files.incoming.set("new", content);
     const body = { copies, holder, incoming: "new", name: "notes" };
@@ -158,11 +158,11 @@ export class ChunkNode {
 export class ChunkWorld {
   readonly scheduler: Scheduler;
   readonly network: MemoryNetwork;
-  /** As if every node had the same replica at once. */
+  /** Shard `system`, whose changes all nodes see at once. */
   readonly system: MemorySystem;
   readonly nodes: ChunkNode[] = [];
 
-  /** So many nodes are members. */
+  /** Creates a network with `memberCount` members. */
   constructor(memberCount: number, seed = 1) {
     this.scheduler = new Scheduler(seed);
     this.network = new MemoryNetwork(this.scheduler);

@@ -45,7 +45,7 @@ export class World implements Clock {
   /** Whoever sends to or from here is told that there is no link. */
   readonly cut = new Set<NodeId>();
   readonly removing = new Set<NodeId>([REMOVED]);
-  /** What they send, and what is sent to them, is lost, and nobody is told. */
+  /** Messages from and to these nodes are lost without notice. */
   readonly silenced = new Set<NodeId>();
   /** Sent so far. */
   readonly frames: Uint8Array[] = [];
@@ -131,7 +131,7 @@ export class FakeLogStore implements LogStore {
     this.groups.set(group, { hardState, snapshot, entries: [] });
   }
 
-  /** What a full disk refused: the next write that finds room takes it too. */
+  /** Writes that a full disk refused. The next write that finds room includes them. */
   readonly kept: LogWrite[] = [];
 
   append(writes: readonly LogWrite[]): Promise<void> {

@@ -94,7 +94,7 @@ export class TestNode implements Gossip {
   readonly cache = new FakeCache();
   discovery: Discovery;
   addresses: readonly string[];
-  /** Who is on this node's member list, with addresses. */
+  /** The nodes that are on this node's member list with addresses. */
   readonly known = new Set<NodeId>();
   readonly revoked = new Set<NodeId>();
   readonly linked = new Set<NodeId>();

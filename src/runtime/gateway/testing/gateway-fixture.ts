@@ -1,4 +1,4 @@
-/** For tests of the gateway: everything around it under a test's control. */
+/** A fixture for tests of the gateway, in which the test controls everything around it. */
 
 import { asLogIndex, assert, type ErrorCode, MyceliumError } from "../../../base/index.ts";
 import type { Request as SqlRequest } from "../../../domain/replication/index.ts";
@@ -33,7 +33,7 @@ class ScriptedSql implements SqlService {
   failWith: ErrorCode | null = null;
   /** Whether a program that is written at once leaves its transaction open. */
   staysOpen = false;
-  /** What the next step of a transaction answers; null: OK. */
+  /** The result of a transaction's next step; null means success. */
   stepResult: ProgramResult | null = null;
   /** Resolves before any call goes on; for tests of overlap. */
   gate: Promise<void> = Promise.resolve();

@@ -169,7 +169,7 @@ export class WriteTransaction implements SqlTransaction {
     return result;
   }
 
-  /** As in SQLite, a read that was stopped ends only itself: the next turn repeats what was before it. */
+  /** Whether the transaction survives if this program is stopped. As in SQLite it survives a read: the next turn repeats its statements. */
   #outlives({ steps }: Program): boolean {
     if (this.#record === null || (this.#record.sizeBytes === 0 && this.#begin === null))
       return false;

@@ -32,7 +32,7 @@ export interface InteractiveSession extends Turn {
   readonly role: SqlRole;
   /** Its statements of earlier turns and the first ones of this turn; null once they have run, because they may be long. */
   beginning: { readonly record: Uint8Array; readonly step: TransactionStep } | null;
-  /** Counts from when it gets the writer; null before. */
+  /** Measures how long others wait for this turn; null until it gets the writer. */
   hold: Hold | null;
   /** Null before its first turn. */
   context: BatchContext | null;

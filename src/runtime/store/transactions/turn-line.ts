@@ -18,13 +18,13 @@ const GAP_SHARE = 0.2;
 /** Time between checks whether a client may use the writer again. */
 const SENDERS_CHECK_MS = 500;
 const REMEMBERED_MAX = 1_000;
-/** What happened no longer ago than this probably happens again soon. */
+/** An event that happened within this time is expected to happen again soon. */
 const LATELY_MS = 4_000;
 /** Time for a turn that was stopped in its rehearsal: its client gets the error, and others hardly wait. */
 const STOPPED_MS = 1;
-/** A rehearsal may take so many times as long as the write itself, on a busy machine. */
+/** A rehearsal may take this many times as long as the write itself, because the machine may be busy. */
 const REHEARSED_LONGER = 2;
-/** The owner's change has so many times its hold to reach the log. Those who wait give up after six times as long. */
+/** The owner's change has this many times its hold limit to reach the log. Waiting writes give up after six times that limit. */
 const OWNER_LOGGED_LONGER = 4;
 
 export interface Turn {
@@ -34,8 +34,8 @@ export interface Turn {
   /** Whether it may be short. Such turns come before long ones, with a short time limit if others wait. */
   isQuick: boolean;
   /**
-   * For a long turn: runs it beside the writer, without effect, and resolves with the error if it was stopped. Null if that
-   * is not needed, or was done.
+   * Runs a long turn beside the writer, without effect, and resolves with the error if it was stopped. Null if no rehearsal is needed, or
+   * it was done.
    */
   rehearse: ((time: RehearsalTime) => Promise<SqlError | null>) | null;
   /** Why it was stopped in its rehearsal. */
@@ -119,7 +119,7 @@ export class TurnLine {
     this.#sizeBytes += turn.sizeBytes;
   }
 
-  /** Refuses a turn that has waited too long, without its rehearsal. */
+  /** Starts the timer that refuses a turn when it has waited too long. The time of its rehearsal does not count. */
   #patience(turn: Turn, waitedMs: number): Timer {
     return this.#clock.after(this.#limits.longWriteMs - waitedMs, () => {
       if (!this.#rehearsing.has(turn)) this.refuse(turn, this.#lateness(turn));

@@ -15,7 +15,7 @@ const STOPPED_MS_MAX = 200;
 const STRICTNESS = 5;
 /** Share of all time for which one client may use the writer with long writes while others wait. */
 const SENDER_SHARE = 0.05;
-/** The most that a client can be charged with. Then its next long write waits for less than a minute. */
+/** Limit for the time that a client is charged with, so that its next long write waits for less than a minute. */
 const CHARGED_MS_MAX = 3_500;
 /** Number of clients that are remembered; the oldest is dropped. */
 const SENDERS_MAX = 1_000;
@@ -31,7 +31,7 @@ export class WriterTime {
   readonly #clock: Clock;
   readonly #limits: ShardLimits;
   readonly #stopped = new SpentTime(STOPPED_SHARE);
-  /** By client, the last one charged at the end. */
+  /** The time charged to each client. The client that was charged last comes last. */
   readonly #senders = new Map<string, SpentTime>();
 
   constructor(clock: Clock, limits: ShardLimits) {

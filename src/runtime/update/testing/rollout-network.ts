@@ -65,7 +65,7 @@ export class NetworkNode implements NodePart {
   readonly key: NodeKey;
   readonly id: NodeId;
   approval: "auto" | "operator" = "auto";
-  /** What its own metadata says. */
+  /** The releases that this node's own metadata lists. */
   releases: readonly Release[] = [RELEASE];
   /** How a core behaves on trial here. */
   isGood = true;
@@ -156,11 +156,11 @@ export class NetworkNode implements NodePart {
 
 export class RolloutNetwork {
   readonly scheduler = new Scheduler(7);
-  /** What the shards' leaders say of the canary. */
+  /** One virtual clock for the whole network. */
   readonly clock = new MemoryHost("all", this.scheduler);
   readonly system: MemorySystem;
   readonly nodes: readonly NetworkNode[];
-  /** What the channel is at. */
+  /** The release that the channel offers. */
   offered: Release | null = RELEASE;
   leader: NetworkNode;
   readonly downAtOnce: number[] = [];
@@ -247,7 +247,7 @@ export class RolloutNetwork {
     void updateNodes({ ask: (...asked) => this.#ask(node, ...asked) }, ending, timing);
   }
 
-  /** As through the stream between the managers and their node, with the same shapes as any client. */
+  /** Sends a request as the managers do through the stream to their node, with the same shapes as any client. */
   async #ask<N extends RequestName>(
     { operator }: NetworkNode,
     name: N,

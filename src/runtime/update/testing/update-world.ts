@@ -1,4 +1,4 @@
-/** For tests: nodes that have slots besides, in memory, and an origin that counts. */
+/** A test world whose nodes also have slots in memory, with an origin that counts the bytes that it serves. */
 
 import { zstdCompressSync } from "node:zlib";
 import {
@@ -85,7 +85,7 @@ export class FakeOrigin {
   readonly #world: UpdateWorld;
   packBytes = 0;
   isReachable = true;
-  /** What it serves in place of the truth. */
+  /** Changes the bytes that the origin serves, so that a test can make it lie. */
   falsify: (bytes: Uint8Array) => Uint8Array = (bytes) => bytes;
   bytesPerMs = 1_000;
 
@@ -127,7 +127,7 @@ export class UpdateWorld extends ChunkWorld {
   readonly releases: MadeRelease[] = [];
   readonly updating: WorldNode[] = [];
   readonly origin = new FakeOrigin(this);
-  /** What judges a core on trial. */
+  /** The clock, logger and metrics for the watch over a core on trial. */
   readonly host: MemoryHost;
   leader: NodeId | null = null;
   health: Health = { memoryBytes: 1, faults: [], critical: [] };
