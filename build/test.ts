@@ -17,7 +17,7 @@ const ROOT = resolve(import.meta.dir, "..");
 const REPORT = `${ROOT}/.cache/test-report.xml`;
 /** What tests wait for (`test/until.ts`). The runner holds back what a test prints until it has ended. */
 const WAITS = `${tmpdir()}/mycelium-test-waits-${process.pid}`;
-/** For one test: generous, because two cores may be busy with the other half of the tests. */
+/** For one test: generous, because two processors may be busy with the other half of the tests. */
 const TEST_TIMEOUT_MS = 120_000;
 /** How much of the runner's last words is kept: its summary. */
 const TAIL_LENGTH = 4_096;

@@ -15,7 +15,7 @@ static char *const runtime_settings[] = {"BUN_JSC_useFTLJIT=0", "BUN_JSC_smallHe
 /*
  * The same, unless whoever starts it has set them. Memory that was freed goes back to the system after a tenth of a
  * second, not at once: 5 to 10 % of a loaded node's CPU. Whole pages that are free within used memory are looked for
- * every five seconds, not ten times a second: 0.35 % of a core of an idle node.
+ * every five seconds, not ten times a second: 0.35 % of a processor of an idle node.
  */
 static const struct {
   const char *name;

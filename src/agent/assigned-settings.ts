@@ -24,7 +24,7 @@ const settingsCodec = codec(assignedSettingsShape, "settings");
 const METHOD = "settings/take";
 const ASK_MS = 5_000;
 const LOOK_MS = 500;
-/** A node that is ready for so long keeps new settings. */
+/** A node keeps new settings once it has been ready with them for this long. */
 const READY_MS = 3_000;
 const TRIAL_MS = 60_000;
 const STARTS_MAX = 2;

@@ -1,6 +1,6 @@
 /**
- * `mycelium node drain`: has others do a node's work before it is switched off, and tells what still depends on it. Shard
- * `system` has the wish. Those who place votes and shards (`Placement`), services and files follow it.
+ * `mycelium node drain`: moves a node's work to others before it is switched off, and reports what still depends on it. The request is
+ * recorded in shard `system`, and the placement of votes and shards (`Placement`), services and files follows it.
  */
 
 import { asNodeId, type NodeId, unlessRefused } from "../base/index.ts";

@@ -247,8 +247,8 @@ function copyProblems(links: readonly LinkStatus[]): readonly Problem[] {
 }
 
 /**
- * Up to so many members watch each other by pings on their links. With more, each would wake up for the pings of all
- * others, and `Liveness` costs less.
+ * Up to this many members watch each other by pings on their links. With more, each would wake up for the pings of all others, and
+ * `Liveness` costs less.
  */
 const PINGED_MEMBERS_MAX = 5;
 

@@ -82,7 +82,7 @@ export interface Databases {
 }
 
 export interface NodePorts extends Host {
-  /** Not for secrets. */
+  /** Random numbers that must not be used for secrets. */
   readonly random: Random;
   readonly secretBytes: (sizeBytes: number) => Uint8Array;
   readonly certificates: CertificateMaker;

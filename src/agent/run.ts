@@ -63,7 +63,7 @@ const RESTART_DELAY_MS = 1_000;
 /** How long the node may take to stop before a new version starts. Acknowledged writes are on disk anyway. */
 const SWITCH_STOP_MS = 20_000;
 
-/** Resolves with the exit status: 0 after a graceful end. Throws what prevents a start. */
+/** Runs the agent, and resolves with the exit status: 0 after a graceful end. Throws if it cannot start. */
 export async function runAgent(options: RunOptions): Promise<number> {
   let loaded = options.load();
   const { config } = loaded;
@@ -125,7 +125,7 @@ async function life(owner: NodeOwner, host: Host, signalled: Promise<Ending>): P
   } catch (error) {
     const reason = `it cannot start: ${reasonOf(error)}`;
     if (endTrial(directory, reason)) return { kind: "restart" };
-    if (slots === null || !(await slots.store.revert(reason))) throw error;
+    if (slots === null || !(await slots.slotStore.revert(reason))) throw error;
     host.logger.error("this version is reverted", { version: VERSION, reason });
     return { kind: "switch" };
   }
@@ -133,7 +133,7 @@ async function life(owner: NodeOwner, host: Host, signalled: Promise<Ending>): P
 
 async function endAsAsked(slots: OwnSlots | null, host: Host): Promise<void> {
   try {
-    await slots?.store.endAsAsked();
+    await slots?.slotStore.endAsAsked();
   } catch (error) {
     // Then this start counts as a failed one.
     host.logger.warn("cannot note that this version ended as asked", { reason: messageOf(error) });
@@ -154,7 +154,7 @@ async function switchNow(
     host.logger.error("cannot switch to another version, this one continues", {
       reason: error.message,
     });
-    await slots?.store.undoSwitch(error.message);
+    await slots?.slotStore.undoSwitch(error.message);
   }
 }
 

@@ -177,7 +177,7 @@ export class RunningNode {
     return this.#components.flatMap((component) => component.problems?.() ?? []);
   }
 
-  /** Before metrics are read. */
+  /** Updates the gauges. It is called before metrics are read. */
   gauge(): void {
     for (const component of this.#components) component.gauge?.();
     const problems = this.#problems();

@@ -65,7 +65,7 @@ export class TimedRecords {
       role === "validator" &&
       drainedUntilMs === undefined &&
       links.unseenMs(id) >= config.replaceAfterMs;
-    // Not all that have no link: in a large network these are most members.
+    // Only members that are away count. In a large network most members have no link with this node.
     return links
       .away()
       .filter(isReplaced)

@@ -62,7 +62,7 @@ export function freeBytes(bytes: Uint8Array): void {
   (bytes.buffer as ArrayBuffer).transfer(0);
 }
 
-/** Not in constant time: for secrets use the crypto module's comparison. */
+/** Compares bytes, but not in constant time. For secrets use the crypto module's comparison. */
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return compareBytes(a, b) === 0;
 }

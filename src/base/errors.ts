@@ -43,7 +43,7 @@ export const ERROR_CODES = [
   "CONFLICT",
   // An interactive transaction's turn is over.
   "SET_ASIDE",
-  // The leader has a write and has not got to it yet. Its gateway asks again.
+  // The leader has a write and has not got to it yet. The client's node asks again.
   "STILL_WAITING",
   "READ_ONLY",
   // What the caller may not do or sent wrongly.

@@ -18,7 +18,7 @@ export type ReplicaId = Branded<string, "ReplicaId">;
 export type Term = Branded<number, "Term">;
 /** Position in a Raft log; the first entry has 1. */
 export type LogIndex = Branded<number, "LogIndex">;
-/** Chosen by a client or gateway, unique for ever, at most 64 characters. */
+/** Chosen by a client or its node, unique for ever, at most 64 characters. */
 export type RequestId = Branded<string, "RequestId">;
 
 export const asNodeId = (value: string): NodeId => value as NodeId;

@@ -1,6 +1,4 @@
-/**
- * Limits on what others may use: requests per second, time, places and bytes in a queue, and room that clients share.
- */
+/** Limits for clients and peers: requests per second, time, places and bytes in a queue, and room that clients share. */
 
 const WINDOW_MS = 1_000;
 
@@ -230,7 +228,7 @@ export class SharedRoom {
     return this.#taken;
   }
 
-  /** False when there is no room for so much. */
+  /** Takes room for a client. Returns false if there is not enough. */
   take(client: string, amount: number): boolean {
     const own = (this.#takenBy.get(client) ?? 0) + amount;
     if (own > this.#size - this.#taken - amount + 1) return false;

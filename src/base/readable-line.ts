@@ -2,7 +2,7 @@ import { shortId } from "./ids.ts";
 
 const NODE_ID = /\b12D3KooW\w{44}\b/g;
 
-/** A line of the log for people. What is no JSON object stays as it is. */
+/** Formats a line of the log for people. A line that is no JSON object is returned unchanged. */
 export function readableLine(line: string): string {
   if (!/^\{.*\}$/.test(line)) return line;
   const { level, message, time, ...fields } = JSON.parse(line) as Readonly<Record<string, unknown>>;

@@ -31,7 +31,7 @@ export type AskHttp = (what: "fetch" | "rest" | "drop", said: Uint8Array) => Pro
 /** A request that becomes a WebSocket is a GET with a body: what the client sends (relayed-socket.ts). */
 export type RelayedRequest = Pick<Request, "body" | "headers" | "method" | "url">;
 
-/** A head of JSON and what belongs to it: u32 size of the head, the head, the content. */
+/** Joins a JSON head and its content: u32 size of the head, the head, the content. */
 export function withHead(head: unknown, content: Uint8Array): Uint8Array {
   const json = utf8(JSON.stringify(head));
   const size = new Uint8Array(SIZE_FIELD_BYTES);
@@ -50,7 +50,7 @@ export function splitHead(bytes: Uint8Array): {
   return { head, content: bytes.subarray(end) };
 }
 
-/** Names what follows of the body of a request or answer; empty if that is all. Throws as `splitHead` does. */
+/** Returns the name under which the rest of a message's body follows; empty if there is no rest. Throws as `splitHead` does. */
 export function restOf(message: Uint8Array): string {
   return String((Object(splitHead(message).head) as { readonly rest?: unknown }).rest ?? "");
 }
@@ -77,7 +77,7 @@ export async function encodeRequest(
   return withHead({ method, url, headers, rest }, first);
 }
 
-/** `socket`: what a client sends who wants a WebSocket; else null. `ask` returns the rest of the request's body. */
+/** Decodes a request. `socket` is the client's data for a WebSocket, or null. `ask` returns the rest of the request's body. */
 export function decodeRequest(
   said: Uint8Array,
   ask: AskHttp,

@@ -16,7 +16,7 @@ const MESSAGE_SIZE_BYTES_MAX = 16 * 1_048_576;
  */
 const ALL_UNREAD_SIZE_BYTES_MAX = 32 * 1_048_576;
 const LITTLE_SIZE_BYTES = 262_144;
-/** Each message counts as so much more, because many small ones keep their reader busy for long. */
+/** Each message is charged this many extra bytes, because many small ones keep their reader busy for long. */
 const MESSAGE_COST_BYTES = 1_024;
 let allUnreadBytes = 0;
 
@@ -28,7 +28,7 @@ export interface Closing {
   readonly reason: string;
 }
 
-/** One direction, as its sender sees it. */
+/** One direction of a WebSocket, as its sender sees it. */
 export class SocketStream {
   readonly body: ReadableStream<Uint8Array>;
   #unread: Uint8Array[] = [];

@@ -25,8 +25,8 @@ export function isRetried(code: string): boolean {
 }
 
 /**
- * How many leaders may vanish while they have a request. It may be what ends them, and the next one would end, too; but when
- * the first vanishes, its other requests must not be lost.
+ * A request is given up after this many leaders have vanished with it, because it may be the cause and would end the next one, too. One is
+ * not enough, because the other requests that the first leader had must not be lost.
  */
 export const LEADERS_LOST_MAX = 2;
 

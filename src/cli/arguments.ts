@@ -1,6 +1,6 @@
 /**
- * The arguments of commands. citty reads them from a command line; what it would accept although it does not fit, such as
- * unknown or repeated flags, missing values and extra words, is refused before.
+ * Parses the arguments of commands with citty. Mistakes that citty would accept, such as unknown or repeated flags, missing values and
+ * extra words, are refused first.
  */
 
 import { parseArgs } from "citty";

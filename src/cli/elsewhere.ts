@@ -29,7 +29,7 @@ const LOCAL_HOST = /^https?:\/\/([\w-]+(\.local)?|[\d.]+|\[[\da-f:]+\])$/i;
 const PORT_DEFAULT = 8_080;
 
 export interface CommandLine {
-  /** Without `--at URL`. */
+  /** The arguments without `--at URL`. */
   readonly argv: readonly string[];
   /** Null for a node on this machine. */
   readonly at: string | null;

@@ -42,7 +42,7 @@ interface Transaction {
 interface Database {
   execute(statement: Statement): Promise<Result>;
   execute(sql: string, args?: Arguments): Promise<Result>;
-  /** All or none of them. */
+  /** Runs all statements or none of them. */
   batch(statements: (Statement | [string, Arguments?])[], mode?: Mode): Promise<Result[]>;
   transaction(mode?: Mode): Promise<Transaction>;
   /** Several statements in one text. */

@@ -18,7 +18,7 @@ export interface Service {
   stop(): Promise<void>;
 }
 
-/** Null when the node has neither: it is then run by hand with `mycelium run`. */
+/** Finds the service that runs the node. Returns null if there is none, and the node is run by hand with `mycelium run`. */
 export function serviceOf(
   stateDirectory: string,
   environment: Readonly<Record<string, string | undefined>>,

@@ -148,7 +148,7 @@ function hasLeftNode(directory: string): boolean {
   return leftNodes(directory).some(hasNode);
 }
 
-/** Paths of what `mycelium leave` has set aside. */
+/** Returns the paths of the nodes that `mycelium leave` has set aside. */
 export function leftNodes(directory: string): readonly string[] {
   if (!isReadable(directory)) return [];
   const names = readdirSync(directory).filter((name) => LEFT_NODE_NAME.test(name));

@@ -83,7 +83,7 @@ export function alignRows(rows: readonly (readonly string[])[]): string[] {
   );
 }
 
-/** "2026-11-20 11:15 UTC" */
+/** Formats a time like "2026-11-20 11:15 UTC". */
 export function timeText(unixMs: number): string {
   return `${new Date(unixMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
 }
@@ -110,7 +110,7 @@ export function systemTerminal(
 export const CLEAR_SCREEN = "\x1b[H\x1b[2J\x1b[3J";
 const CONTROL = /[^\P{Cc}\n\t](\[[\d;]*m)?/gu;
 
-/** Others wrote some of what is shown, such as the lines of a service. They may colour a line, but not command the terminal. */
+/** Removes terminal commands other than colours, because some output comes from others, such as the lines of a service. */
 export function withoutCommands(text: string): string {
   if (text.startsWith(CLEAR_SCREEN)) {
     return CLEAR_SCREEN + withoutCommands(text.slice(CLEAR_SCREEN.length));

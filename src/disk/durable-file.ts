@@ -116,7 +116,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EPIPE: "the program that reads it has ended",
 };
 
-/** In words for people, what the operating system refused and what to do; undefined for other errors. */
+/** Describes for people what the operating system refused and what to do; undefined for other errors. */
 export function systemReasonOf(error: unknown): string | undefined {
   return REASONS[systemCodeOf(error) ?? ""];
 }

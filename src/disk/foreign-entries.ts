@@ -5,7 +5,10 @@ import { lstatSync, readdirSync, type Stats, statSync } from "node:fs";
 /** Root starts nodes in the background on behalf of their users, and then makes these. */
 const MAY_BE_ROOTS = /^mycelium\./;
 
-/** Null if the directory's owner can use all entries, or if this user may not look. Both texts are parts of a sentence. */
+/**
+ * Describes entries that the directory's owner cannot use, and the remedy, as parts of a sentence. Null if there are none, or if this user
+ * may not look.
+ */
 export function foreignEntriesIn(directory: string): { found: string; todo: string } | null {
   let owner: Stats;
   let names: string[];

@@ -1,5 +1,5 @@
 /**
- * The managers: programs for the whole network that live in it instead of in each node's core. They run together in one
+ * The managers: programs for the whole network that live in it instead of in each node's agent. They run together in one
  * process, on one node at a time, like any service (`runtime/services`), and have the rights of a node's owner besides. DESIGN.md
  * explains who starts them, and what happens without them.
  */

@@ -31,7 +31,7 @@ export const MEASURES = [
 
 /** Reads all nodes that answer. */
 export async function readAll(node: ManagerNode): Promise<ReadonlyMap<string, Reading>> {
-  // Not the time of the answer, which waits for the slowest node.
+  // The time of the answer would be wrong, because it waits for the slowest node.
   const atMs = Date.now();
   const { nodes } = await node.ask("GET /v1/summaries", {});
   return new Map(nodes.map((summary) => [summary.node.id, { ...summary, atMs }]));
@@ -41,7 +41,7 @@ export function isThere({ link }: Status["peers"][number]): boolean {
   return link === "up" || link === "alive";
 }
 
-/** Null if the node was restarted between the two, or says nonsense: a database takes no infinite numbers. */
+/** Computes the sample between two readings. Null if the node was restarted between them, or if its figures give no finite numbers. */
 export function sampleBetween(before: Reading, now: Reading): Sample | null {
   const tookMs = now.atMs - before.atMs;
   if (now.cpuMs < before.cpuMs || now.requests < before.requests || tookMs <= 0) return null;

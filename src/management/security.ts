@@ -1,4 +1,4 @@
-/** The manager of security: keeps the audit log, which says who had the network do what. */
+/** The manager of security: keeps the audit log, which records who changed what in the network. */
 
 import { unlessRefused, untilTurnMs } from "../base/index.ts";
 import type { ManagerLease, ManagerNode } from "./index.ts";

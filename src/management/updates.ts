@@ -1,6 +1,6 @@
 /**
- * The manager of updates: has the network install new versions, one group of nodes after the other. `RolloutDriver` says what comes
- * next. Each node still checks by itself what it is told to install, and whether it can be spared.
+ * The manager of updates: makes the network install new versions, one group of nodes after the other. `RolloutDriver` decides the next
+ * step. Each node still checks by itself the release that it is told to install, and whether it can be spared.
  */
 
 import { unlessRefused, untilTurnMs } from "../base/index.ts";

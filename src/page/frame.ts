@@ -159,7 +159,7 @@ function dialog({ question }: Frame): Drawn {
   );
 }
 
-/** Without a token there is nothing to show but the way to one. */
+/** The sign-in page, which is all that can be shown without a token. */
 export function welcome(why: string | null, signIn: (token: string) => void): Drawn {
   const submit = (event: Event) => {
     event.preventDefault();

@@ -7,7 +7,7 @@ import { count, type Page, type View, withCode } from "./view.ts";
 
 /** More rows than that are not shown: a statement can have a LIMIT. */
 const ROWS_MAX = 500;
-/** A text of so many characters is never broken into lines. */
+/** A text of up to this many characters is never broken into lines. */
 const SHORT_TEXT = 24;
 const TABLES = "SELECT name FROM sqlite_schema WHERE type IN ('table', 'view') ORDER BY name";
 

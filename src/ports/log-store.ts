@@ -43,7 +43,7 @@ export interface LogStore {
   /**
    * Writes and syncs; resolves when durable, in call order. Entries can be read (`entries`, `termOf`) at once.
    * Rejects with DISK_FULL or an I/O error: then the node must stop acknowledging. After an I/O error nothing later
-   * resolves. After DISK_FULL the store keeps the writes and tries them again at the next call (`append([])` is
+   * resolves. After DISK_FULL the log keeps the writes and tries them again at the next call (`append([])` is
    * enough). When a later call resolves, all earlier writes are durable, too.
    */
   append(writes: readonly LogWrite[]): Promise<void>;

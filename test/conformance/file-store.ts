@@ -6,10 +6,10 @@ import { decodeManifest, encodeManifest, nameOfFile } from "../../src/domain/chu
 import type { FileStore, PartialFile } from "../../src/ports/index.ts";
 
 export interface FileStoreUnderTest {
-  readonly store: FileStore;
+  readonly fileStore: FileStore;
   /** Leaves a file for the node, as a command does before it asks the node to take it. */
   leave(name: string, content: Uint8Array): void;
-  /** Opens the store as the next process would. */
+  /** Opens the `FileStore` as the next process would. */
   reopen(): FileStore;
   dispose(): void;
 }
@@ -30,13 +30,13 @@ async function fill(part: PartialFile, manifest: Uint8Array, positions?: readonl
 
 export function fileStoreConformance(name: string, make: () => FileStoreUnderTest): void {
   describe(name, () => {
-    /** Runs `step` with the manifest of CONTENT. The store does not have the file itself. */
+    /** Runs `step` with the manifest of CONTENT. The `FileStore` does not have the file itself. */
     async function using(step: (one: FileStoreUnderTest, manifest: Uint8Array) => Promise<void>) {
       const one = make();
       try {
         one.leave("new", CONTENT);
-        const manifest = await one.store.take("new");
-        await one.store.remove(nameOfFile(manifest));
+        const manifest = await one.fileStore.take("new");
+        await one.fileStore.remove(nameOfFile(manifest));
         await step(one, manifest);
       } finally {
         one.dispose();
@@ -44,41 +44,41 @@ export function fileStoreConformance(name: string, make: () => FileStoreUnderTes
     }
 
     test("saves what a client sends, for `take`", () =>
-      using(async ({ store }, manifest) => {
+      using(async ({ fileStore }, manifest) => {
         const pieces = new Blob([CONTENT.slice(0, 9), CONTENT.slice(9)]).stream();
-        expect(await store.take(await store.receive(pieces))).toEqual(manifest);
+        expect(await fileStore.take(await fileStore.receive(pieces))).toEqual(manifest);
       }));
 
     test("takes a file that a command has left, and keeps it", () =>
       using(async (one, manifest) => {
         one.leave("again", CONTENT);
-        expect(await one.store.take("again")).toEqual(manifest);
+        expect(await one.fileStore.take("again")).toEqual(manifest);
         const file = nameOfFile(manifest);
-        const store = one.reopen();
-        expect(store.has(file)).toBe(true);
-        expect(await store.read(file, 5, 10)).toEqual(CONTENT.slice(5, 15));
-        expect(await store.read(file, CONTENT.length - 1, 2)).toBeNull();
-        expect(await store.readManifest(file, 0)).toEqual(manifest);
-        expect(await store.readManifest(file, manifest.length)).toHaveLength(0);
-        expect(store.list()).toMatchObject([{ name: file, sizeBytes: CONTENT.length }]);
-        await store.remove(file);
-        expect([store.has(file), store.list(), await store.readManifest(file, 0)]).toEqual([
-          false,
-          [],
-          null,
-        ]);
+        const fileStore = one.reopen();
+        expect(fileStore.has(file)).toBe(true);
+        expect(await fileStore.read(file, 5, 10)).toEqual(CONTENT.slice(5, 15));
+        expect(await fileStore.read(file, CONTENT.length - 1, 2)).toBeNull();
+        expect(await fileStore.readManifest(file, 0)).toEqual(manifest);
+        expect(await fileStore.readManifest(file, manifest.length)).toHaveLength(0);
+        expect(fileStore.list()).toMatchObject([{ name: file, sizeBytes: CONTENT.length }]);
+        await fileStore.remove(file);
+        expect([
+          fileStore.has(file),
+          fileStore.list(),
+          await fileStore.readManifest(file, 0),
+        ]).toEqual([false, [], null]);
       }));
 
     test("continues with the chunks that an earlier process wrote", () =>
       using(async (one, manifest) => {
         const file = nameOfFile(manifest);
         // Closed only at the end, as if the first process was killed.
-        const first = await one.store.begin(manifest);
+        const first = await one.fileStore.begin(manifest);
         await fill(first, manifest, [0, 2]);
-        const store = one.reopen();
-        expect(store.has(file)).toBe(false);
-        expect(await store.read(file, 0, 10)).toBeNull();
-        const part = await store.begin(manifest);
+        const fileStore = one.reopen();
+        expect(fileStore.has(file)).toBe(false);
+        expect(await fileStore.read(file, 0, 10)).toBeNull();
+        const part = await fileStore.begin(manifest);
         expect([0, 1, 2].map((position) => part.has(position))).toEqual([true, false, true]);
         expect(await part.read(0, 10)).toEqual(CONTENT.slice(0, 10));
         expect(await part.read(0, CONTENT.length)).toBeNull();
@@ -86,12 +86,12 @@ export function fileStoreConformance(name: string, make: () => FileStoreUnderTes
         await part.finish();
         await part.close();
         await first.close();
-        expect(await store.read(file, 0, CONTENT.length)).toEqual(CONTENT);
+        expect(await fileStore.read(file, 0, CONTENT.length)).toEqual(CONTENT);
       }));
 
     test("refuses bytes that are not the expected chunk", () =>
       using(async (one, manifest) => {
-        const part = await one.store.begin(manifest);
+        const part = await one.fileStore.begin(manifest);
         const [first] = decodeManifest(manifest).chunks;
         const { sizeBytes } = present(first, "a chunk");
         expect(await part.write(0, CONTENT.slice(1, sizeBytes + 1))).toBe(false);
@@ -104,7 +104,7 @@ export function fileStoreConformance(name: string, make: () => FileStoreUnderTes
       using(async (one, manifest) => {
         const { chunks } = decodeManifest(manifest);
         const lie = encodeManifest({ sha256: "0".repeat(64), chunks });
-        const part = await one.store.begin(lie);
+        const part = await one.fileStore.begin(lie);
         await fill(part, lie);
         const code = await part.finish().then(
           () => "finished",
@@ -112,22 +112,22 @@ export function fileStoreConformance(name: string, make: () => FileStoreUnderTes
         );
         await part.close();
         expect(code).toBe("STATE_CORRUPT");
-        expect(one.store.list()).toEqual([]);
+        expect(one.fileStore.list()).toEqual([]);
       }));
 
     test("starts a doubted file again, but keeps its good chunks", () =>
       using(async (one, manifest) => {
         one.leave("again", CONTENT);
-        const file = nameOfFile(await one.store.take("again"));
-        await one.store.doubt(file);
-        expect(one.store.has(file)).toBe(false);
-        const part = await one.store.begin(manifest);
+        const file = nameOfFile(await one.fileStore.take("again"));
+        await one.fileStore.doubt(file);
+        expect(one.fileStore.has(file)).toBe(false);
+        const part = await one.fileStore.begin(manifest);
         expect(decodeManifest(manifest).chunks.every((_, position) => part.has(position))).toBe(
           true,
         );
         await part.finish();
         await part.close();
-        expect(one.store.has(file)).toBe(true);
+        expect(one.fileStore.has(file)).toBe(true);
       }));
   });
 }

@@ -13,8 +13,8 @@ import type { LogEntry, LogStore, RecoveredGroup, SnapshotMeta } from "../../src
 
 export interface StoreUnderTest {
   /** A store with new, empty storage. It is not open yet. */
-  readonly store: LogStore;
-  /** Closes the store in good order. Returns a new store for the same storage, which is not open yet. */
+  readonly logStore: LogStore;
+  /** Closes the log in good order. Returns a new one for the same storage, which is not open yet. */
   reopen(): Promise<LogStore>;
   /** Removes everything that the case has made. */
   dispose(): Promise<void>;
@@ -39,12 +39,12 @@ function entriesFrom(first: number, count: number, term: number, size = 8): LogE
   }));
 }
 
-function append(store: LogStore, entries: readonly LogEntry[], group = MAIN): Promise<void> {
-  return store.append([{ group, hardState: null, entries }]);
+function append(logStore: LogStore, entries: readonly LogEntry[], group = MAIN): Promise<void> {
+  return logStore.append([{ group, hardState: null, entries }]);
 }
 
-function readAll(store: LogStore, last: number, group = MAIN): readonly LogEntry[] {
-  return store.entries(group, at(1), at(last), ALL_BYTES);
+function readAll(logStore: LogStore, last: number, group = MAIN): readonly LogEntry[] {
+  return logStore.entries(group, at(1), at(last), ALL_BYTES);
 }
 
 function plain(entries: readonly LogEntry[]): unknown {
@@ -77,17 +77,17 @@ export function logStoreConformance(
     });
 
   describe(`${name} as a LogStore`, () => {
-    check("a new store holds no groups", async ({ store }) => {
-      expect(await store.open()).toEqual([]);
+    check("a new logStore holds no groups", async ({ logStore }) => {
+      expect(await logStore.open()).toEqual([]);
     });
 
-    check("a created group has no entries after its snapshot", async ({ store, reopen }) => {
-      await store.open();
-      await store.create(MAIN, snapshotAt(7, 3));
-      expect(store.termOf(MAIN, at(7))).toBe(asTerm(3));
-      expect(store.termOf(MAIN, at(8))).toBeNull();
-      expect(store.termOf(MAIN, at(6))).toBeNull();
-      expect(store.entries(MAIN, at(8), at(20), ALL_BYTES)).toEqual([]);
+    check("a created group has no entries after its snapshot", async ({ logStore, reopen }) => {
+      await logStore.open();
+      await logStore.create(MAIN, snapshotAt(7, 3));
+      expect(logStore.termOf(MAIN, at(7))).toBe(asTerm(3));
+      expect(logStore.termOf(MAIN, at(8))).toBeNull();
+      expect(logStore.termOf(MAIN, at(6))).toBeNull();
+      expect(logStore.entries(MAIN, at(8), at(20), ALL_BYTES)).toEqual([]);
       const group = found(await (await reopen()).open());
       expect(group.lastIndex).toBe(at(7));
       expect(group.snapshot).toEqual(snapshotAt(7, 3));
@@ -96,79 +96,82 @@ export function logStoreConformance(
     });
 
     check("entries can be read before they are durable, and after a restart", async (subject) => {
-      const { store, reopen } = subject;
-      await store.open();
-      await store.create(MAIN, snapshotAt(0, 0));
+      const { logStore, reopen } = subject;
+      await logStore.open();
+      await logStore.create(MAIN, snapshotAt(0, 0));
       const entries = entriesFrom(1, 5, 1);
-      const durable = append(store, entries);
-      expect(plain(readAll(store, 5))).toEqual(plain(entries));
-      expect(store.termOf(MAIN, at(5))).toBe(asTerm(1));
+      const durable = append(logStore, entries);
+      expect(plain(readAll(logStore, 5))).toEqual(plain(entries));
+      expect(logStore.termOf(MAIN, at(5))).toBe(asTerm(1));
       await durable;
       const again = await reopen();
       expect(found(await again.open()).lastIndex).toBe(at(5));
       expect(plain(readAll(again, 5))).toEqual(plain(entries));
     });
 
-    check("appends resolve in call order", async ({ store }) => {
-      await store.open();
-      await store.create(MAIN, snapshotAt(0, 0));
+    check("appends resolve in call order", async ({ logStore }) => {
+      await logStore.open();
+      await logStore.create(MAIN, snapshotAt(0, 0));
       const order: number[] = [];
       const appends = [1, 2, 3, 4].map((i) =>
-        append(store, entriesFrom(i, 1, 1)).then(() => order.push(i)),
+        append(logStore, entriesFrom(i, 1, 1)).then(() => order.push(i)),
       );
       await Promise.all(appends);
       expect(order).toEqual([1, 2, 3, 4]);
     });
 
-    check("term and vote survive, with and without entries", async ({ store, reopen }) => {
-      await store.open();
-      await store.create(MAIN, snapshotAt(0, 0));
-      await store.create(SYSTEM, snapshotAt(0, 0));
+    check("term and vote survive, with and without entries", async ({ logStore, reopen }) => {
+      await logStore.open();
+      await logStore.create(MAIN, snapshotAt(0, 0));
+      await logStore.create(SYSTEM, snapshotAt(0, 0));
       const votedFor = asReplicaId("someone");
-      await store.append([
+      await logStore.append([
         { group: MAIN, hardState: { term: asTerm(4), votedFor }, entries: [] },
         { group: SYSTEM, hardState: { term: asTerm(2), votedFor: null }, entries: [] },
       ]);
-      await append(store, entriesFrom(1, 1, 4));
+      await append(logStore, entriesFrom(1, 1, 4));
       const groups = await (await reopen()).open();
       expect(found(groups).hardState).toEqual({ term: asTerm(4), votedFor });
       expect(found(groups, SYSTEM).hardState).toEqual({ term: asTerm(2), votedFor: null });
       expect(found(groups).lastIndex).toBe(at(1));
     });
 
-    check("new entries replace those from their first index on", async ({ store, reopen }) => {
-      await store.open();
-      await store.create(MAIN, snapshotAt(0, 0));
-      await append(store, entriesFrom(1, 10, 1));
-      const second = append(store, entriesFrom(4, 2, 2));
+    check("new entries replace those from their first index on", async ({ logStore, reopen }) => {
+      await logStore.open();
+      await logStore.create(MAIN, snapshotAt(0, 0));
+      await append(logStore, entriesFrom(1, 10, 1));
+      const second = append(logStore, entriesFrom(4, 2, 2));
       const expected = [...entriesFrom(1, 3, 1), ...entriesFrom(4, 2, 2)];
-      expect(plain(readAll(store, 10))).toEqual(plain(expected));
-      expect(store.termOf(MAIN, at(6))).toBeNull();
+      expect(plain(readAll(logStore, 10))).toEqual(plain(expected));
+      expect(logStore.termOf(MAIN, at(6))).toBeNull();
       await second;
       const again = await reopen();
       expect(found(await again.open()).lastIndex).toBe(at(5));
       expect(plain(readAll(again, 10))).toEqual(plain(expected));
     });
 
-    check("a read returns at least one entry, and no more than fit its size", async ({ store }) => {
-      await store.open();
-      await store.create(MAIN, snapshotAt(0, 0));
-      await append(store, entriesFrom(1, 10, 1, 100));
-      expect(store.entries(MAIN, at(3), at(9), 1)).toHaveLength(1);
-      expect(store.entries(MAIN, at(3), at(9), 350)).toHaveLength(3);
-      expect(store.entries(MAIN, at(3), at(9), ALL_BYTES)).toHaveLength(7);
-    });
+    check(
+      "a read returns at least one entry, and no more than fit its size",
+      async ({ logStore }) => {
+        await logStore.open();
+        await logStore.create(MAIN, snapshotAt(0, 0));
+        await append(logStore, entriesFrom(1, 10, 1, 100));
+        expect(logStore.entries(MAIN, at(3), at(9), 1)).toHaveLength(1);
+        expect(logStore.entries(MAIN, at(3), at(9), 350)).toHaveLength(3);
+        expect(logStore.entries(MAIN, at(3), at(9), ALL_BYTES)).toHaveLength(7);
+      },
+    );
 
-    check("compaction removes only entries up to its index", async ({ store, reopen }) => {
-      await store.open();
-      await store.create(MAIN, snapshotAt(0, 0));
-      await append(store, entriesFrom(1, 10, 1));
-      await store.compact(MAIN, snapshotAt(6, 1));
+    check("compaction removes only entries up to its index", async ({ logStore, reopen }) => {
+      await logStore.open();
+      await logStore.create(MAIN, snapshotAt(0, 0));
+      await append(logStore, entriesFrom(1, 10, 1));
+      await logStore.compact(MAIN, snapshotAt(6, 1));
       const kept = plain(entriesFrom(7, 4, 1));
-      expect(store.termOf(MAIN, at(6))).toBe(asTerm(1));
-      expect(store.termOf(MAIN, at(5))).toBeNull();
-      expect(plain(store.entries(MAIN, at(7), at(10), ALL_BYTES))).toEqual(kept);
-      await store.compact(MAIN, snapshotAt(3, 1));
+      expect(logStore.termOf(MAIN, at(6))).toBe(asTerm(1));
+      expect(logStore.termOf(MAIN, at(5))).toBeNull();
+      expect(plain(logStore.entries(MAIN, at(7), at(10), ALL_BYTES))).toEqual(kept);
+      await logStore.compact(MAIN, snapshotAt(3, 1));
       const again = await reopen();
       const group = found(await again.open());
       expect(group.snapshot).toEqual(snapshotAt(6, 1));
@@ -176,15 +179,15 @@ export function logStoreConformance(
       expect(plain(again.entries(MAIN, at(7), at(10), ALL_BYTES))).toEqual(kept);
     });
 
-    check("a reset replaces the whole log with the snapshot", async ({ store, reopen }) => {
-      await store.open();
-      await store.create(MAIN, snapshotAt(0, 0));
+    check("a reset replaces the whole log with the snapshot", async ({ logStore, reopen }) => {
+      await logStore.open();
+      await logStore.create(MAIN, snapshotAt(0, 0));
       const hardState = { term: asTerm(5), votedFor: null };
-      await store.append([{ group: MAIN, hardState, entries: entriesFrom(1, 30, 1) }]);
-      await store.reset(MAIN, snapshotAt(20, 4));
-      expect(store.entries(MAIN, at(21), at(30), ALL_BYTES)).toEqual([]);
-      expect(store.termOf(MAIN, at(20))).toBe(asTerm(4));
-      expect(store.termOf(MAIN, at(25))).toBeNull();
+      await logStore.append([{ group: MAIN, hardState, entries: entriesFrom(1, 30, 1) }]);
+      await logStore.reset(MAIN, snapshotAt(20, 4));
+      expect(logStore.entries(MAIN, at(21), at(30), ALL_BYTES)).toEqual([]);
+      expect(logStore.termOf(MAIN, at(20))).toBe(asTerm(4));
+      expect(logStore.termOf(MAIN, at(25))).toBeNull();
       const again = await reopen();
       const group = found(await again.open());
       expect(group.lastIndex).toBe(at(20));
@@ -197,13 +200,13 @@ export function logStoreConformance(
       );
     });
 
-    check("a removed group is gone, and can be created again", async ({ store, reopen }) => {
-      await store.open();
-      await store.create(MAIN, snapshotAt(0, 0));
-      await store.create(SYSTEM, snapshotAt(0, 0));
-      await append(store, entriesFrom(1, 3, 1));
-      await append(store, entriesFrom(1, 2, 1), SYSTEM);
-      await store.remove(MAIN);
+    check("a removed group is gone, and can be created again", async ({ logStore, reopen }) => {
+      await logStore.open();
+      await logStore.create(MAIN, snapshotAt(0, 0));
+      await logStore.create(SYSTEM, snapshotAt(0, 0));
+      await append(logStore, entriesFrom(1, 3, 1));
+      await append(logStore, entriesFrom(1, 2, 1), SYSTEM);
+      await logStore.remove(MAIN);
       const again = await reopen();
       const groups = await again.open();
       expect(groups.map((group) => group.group)).toEqual([SYSTEM]);
@@ -212,14 +215,14 @@ export function logStoreConformance(
       expect(again.entries(MAIN, at(1), at(3), ALL_BYTES)).toEqual([]);
     });
 
-    check("groups can come and go while others are written", async ({ store, reopen }) => {
-      await store.open();
-      await store.create(SYSTEM, snapshotAt(0, 0));
+    check("groups can come and go while others are written", async ({ logStore, reopen }) => {
+      await logStore.open();
+      await logStore.create(SYSTEM, snapshotAt(0, 0));
       const done: Promise<void>[] = [];
       for (let i = 1; i <= 10; i++) {
-        done.push(store.create(MAIN, snapshotAt(0, 0)), append(store, entriesFrom(1, i, i)));
-        done.push(append(store, entriesFrom(i, 1, 1), SYSTEM));
-        if (i < 10) done.push(store.remove(MAIN));
+        done.push(logStore.create(MAIN, snapshotAt(0, 0)), append(logStore, entriesFrom(1, i, i)));
+        done.push(append(logStore, entriesFrom(i, 1, 1), SYSTEM));
+        if (i < 10) done.push(logStore.remove(MAIN));
       }
       await Promise.all(done);
       const again = await reopen();
@@ -230,12 +233,12 @@ export function logStoreConformance(
       expect(readAll(again, 99, SYSTEM)).toHaveLength(10);
     });
 
-    check("groups share the log, but do not mix", async ({ store, reopen }) => {
-      await store.open();
-      await store.create(MAIN, snapshotAt(0, 0));
-      await store.create(SYSTEM, snapshotAt(0, 0));
+    check("groups share the log, but do not mix", async ({ logStore, reopen }) => {
+      await logStore.open();
+      await logStore.create(MAIN, snapshotAt(0, 0));
+      await logStore.create(SYSTEM, snapshotAt(0, 0));
       for (let i = 1; i <= 20; i++) {
-        await store.append([
+        await logStore.append([
           { group: MAIN, hardState: null, entries: entriesFrom(i, 1, 1, 50) },
           { group: SYSTEM, hardState: null, entries: entriesFrom(2 * i - 1, 2, 7, 20) },
         ]);
@@ -247,14 +250,14 @@ export function logStoreConformance(
       expect(again.termOf(SYSTEM, at(40))).toBe(asTerm(7));
     });
 
-    check("an empty append resolves when everything before it is durable", async ({ store }) => {
-      await store.open();
-      await store.create(MAIN, snapshotAt(0, 0));
+    check("an empty append resolves when everything before it is durable", async ({ logStore }) => {
+      await logStore.open();
+      await logStore.create(MAIN, snapshotAt(0, 0));
       let isDurable = false;
-      void append(store, entriesFrom(1, 1, 1)).then(() => {
+      void append(logStore, entriesFrom(1, 1, 1)).then(() => {
         isDurable = true;
       });
-      await store.append([]);
+      await logStore.append([]);
       expect(isDurable).toBe(true);
     });
   });

@@ -12,7 +12,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync } from "n
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { HttpOrigin } from "../../src/adapters/release/http-origin.ts";
-import { MetadataStore } from "../../src/adapters/release/metadata-store.ts";
+import { MetadataDirectory } from "../../src/adapters/release/metadata-directory.ts";
 import type { Origin } from "../../src/adapters/release/origin.ts";
 import { TargetDownloads } from "../../src/adapters/release/target-downloads.ts";
 import { TufClient } from "../../src/adapters/release/tuf-client.ts";
@@ -51,8 +51,8 @@ function originAt(url: string, folder: string): Origin {
 }
 
 function refresh(): Promise<TufRepository> {
-  const store = new MetadataStore(metadataDir);
-  const client = new TufClient({ store, trustedRoot: readFileSync(firstRoot) });
+  const metadata = new MetadataDirectory(metadataDir);
+  const client = new TufClient({ metadata, trustedRoot: readFileSync(firstRoot) });
   return client.refresh(originAt(option("metadata-url"), "metadata"), Date.now());
 }
 

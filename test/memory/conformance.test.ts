@@ -12,9 +12,9 @@ import { MemoryNetwork } from "./network.ts";
 import { Scheduler } from "./scheduler.ts";
 import { MemoryTransport } from "./transport.ts";
 
-/** A store whose calls resolve by themselves: each call runs virtual time until its answer is there. */
-function selfDriven(store: LogStore, scheduler: Scheduler): LogStore {
-  return new Proxy(store, {
+/** A `LogStore` whose calls resolve by themselves: each call runs virtual time until its answer is there. */
+function selfDriven(logStore: LogStore, scheduler: Scheduler): LogStore {
+  return new Proxy(logStore, {
     get(target, name) {
       const member: unknown = Reflect.get(target, name);
       if (typeof member !== "function") return member;
@@ -34,11 +34,11 @@ logStoreConformance("MemoryLogStore", async () => {
     host.start();
     return selfDriven(new MemoryLogStore(disk, host, { syncMs: () => 1 }), scheduler);
   };
-  const store = open();
+  const logStore = open();
   return {
-    store,
+    logStore,
     reopen: async () => {
-      await store.close();
+      await logStore.close();
       return open();
     },
     dispose: async () => undefined,
@@ -80,11 +80,11 @@ transportConformance("MemoryTransport", async (count) => {
 });
 
 fileStoreConformance("MemoryFiles", () => {
-  const store = new MemoryFiles(() => 0);
+  const fileStore = new MemoryFiles(() => 0);
   return {
-    store,
-    leave: (name, content) => void store.incoming.set(name, content),
-    reopen: () => store,
+    fileStore,
+    leave: (name, content) => void fileStore.incoming.set(name, content),
+    reopen: () => fileStore,
     dispose: () => {},
   };
 });

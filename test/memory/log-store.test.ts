@@ -27,28 +27,28 @@ function entry(index: number, term: number): LogEntry {
 async function makeStore(disk: MemoryLogDisk, scheduler: Scheduler) {
   const host = new MemoryHost("a", scheduler);
   host.start();
-  const store = new MemoryLogStore(disk, host, { syncMs: () => 10 });
-  const recovered = await scheduler.settle(store.open());
-  return { host, store, recovered };
+  const logStore = new MemoryLogStore(disk, host, { syncMs: () => 10 });
+  const recovered = await scheduler.settle(logStore.open());
+  return { host, logStore, recovered };
 }
 
 async function withEntries(count: number) {
   const scheduler = new Scheduler(1);
   const disk = new MemoryLogDisk();
-  const { host, store } = await makeStore(disk, scheduler);
-  await scheduler.settle(store.create(GROUP, EMPTY));
+  const { host, logStore } = await makeStore(disk, scheduler);
+  await scheduler.settle(logStore.create(GROUP, EMPTY));
   const entries = Array.from({ length: count }, (_, i) => entry(i + 1, 1));
-  await scheduler.settle(store.append([{ group: GROUP, hardState: null, entries }]));
-  return { scheduler, disk, host, store };
+  await scheduler.settle(logStore.append([{ group: GROUP, hardState: null, entries }]));
+  return { scheduler, disk, host, logStore };
 }
 
 test("a write is read back at once and durable only after its sync", async () => {
-  const { scheduler, disk, host, store } = await withEntries(2);
+  const { scheduler, disk, host, logStore } = await withEntries(2);
   let isDurable = false;
-  void store.append([{ group: GROUP, hardState: null, entries: [entry(3, 1)] }]).then(() => {
+  void logStore.append([{ group: GROUP, hardState: null, entries: [entry(3, 1)] }]).then(() => {
     isDurable = true;
   });
-  expect(store.termOf(GROUP, asLogIndex(3))).toBe(asTerm(1));
+  expect(logStore.termOf(GROUP, asLogIndex(3))).toBe(asTerm(1));
   expect(isDurable).toBe(false);
   expect(disk.holds(GROUP, asLogIndex(3), asTerm(1))).toBe(false);
   scheduler.runUntil(scheduler.nowMs + 10);
@@ -60,9 +60,9 @@ test("a write is read back at once and durable only after its sync", async () =>
 test("a power cut keeps all synced writes and some of the others, the oldest first", async () => {
   const kept = new Set<number>();
   for (let seed = 0; seed < 30; seed++) {
-    const { scheduler, disk, host, store } = await withEntries(2);
+    const { scheduler, disk, host, logStore } = await withEntries(2);
     for (let i = 3; i < 6; i++) {
-      void store.append([{ group: GROUP, hardState: null, entries: [entry(i, 1)] }]);
+      void logStore.append([{ group: GROUP, hardState: null, entries: [entry(i, 1)] }]);
     }
     host.kill();
     disk.cutPower(new SeededRandom(seed));
@@ -73,45 +73,45 @@ test("a power cut keeps all synced writes and some of the others, the oldest fir
 });
 
 test("new entries replace those at and after their first index", async () => {
-  const { scheduler, store } = await withEntries(4);
+  const { scheduler, logStore } = await withEntries(4);
   const hardState = { term: asTerm(2), votedFor: asReplicaId("b") };
-  await scheduler.settle(store.append([{ group: GROUP, hardState, entries: [entry(2, 2)] }]));
-  expect(store.termOf(GROUP, asLogIndex(2))).toBe(asTerm(2));
-  expect(store.termOf(GROUP, asLogIndex(3))).toBe(null);
+  await scheduler.settle(logStore.append([{ group: GROUP, hardState, entries: [entry(2, 2)] }]));
+  expect(logStore.termOf(GROUP, asLogIndex(2))).toBe(asTerm(2));
+  expect(logStore.termOf(GROUP, asLogIndex(3))).toBe(null);
 });
 
 test("a gap between entries is a bug of the caller", async () => {
-  const { store } = await withEntries(1);
+  const { logStore } = await withEntries(1);
   const write = { group: GROUP, hardState: null, entries: [entry(4, 1)] };
-  expect(() => store.append([write])).toThrow("leaves a gap");
+  expect(() => logStore.append([write])).toThrow("leaves a gap");
 });
 
 test("compaction removes entries but keeps the term of the last removed one", async () => {
-  const { scheduler, store } = await withEntries(4);
+  const { scheduler, logStore } = await withEntries(4);
   const cut = { index: asLogIndex(3), term: asTerm(1), configuration: EMPTY_BYTES };
-  await scheduler.settle(store.compact(GROUP, cut));
-  expect(store.termOf(GROUP, asLogIndex(3))).toBe(asTerm(1));
-  expect(store.termOf(GROUP, asLogIndex(2))).toBe(null);
-  expect(store.entries(GROUP, asLogIndex(4), asLogIndex(9), 1_000)).toEqual([entry(4, 1)]);
-  expect(() => store.entries(GROUP, asLogIndex(3), asLogIndex(4), 1_000)).toThrow("compacted");
+  await scheduler.settle(logStore.compact(GROUP, cut));
+  expect(logStore.termOf(GROUP, asLogIndex(3))).toBe(asTerm(1));
+  expect(logStore.termOf(GROUP, asLogIndex(2))).toBe(null);
+  expect(logStore.entries(GROUP, asLogIndex(4), asLogIndex(9), 1_000)).toEqual([entry(4, 1)]);
+  expect(() => logStore.entries(GROUP, asLogIndex(3), asLogIndex(4), 1_000)).toThrow("compacted");
 });
 
 test("damage to synced entries is reported until they are replaced", async () => {
   const { scheduler, disk, host } = await withEntries(4);
   host.kill();
   expect(disk.damage(GROUP, new SeededRandom(2))).toBe(true);
-  const { store, recovered } = await makeStore(disk, scheduler);
+  const { logStore, recovered } = await makeStore(disk, scheduler);
   const [state] = recovered;
   expect(state!.damagedUpTo).toBe(asLogIndex(4));
   expect(state!.lastIndex).toBeLessThan(4);
   const missing = [1, 2, 3, 4].filter((i) => i > state!.lastIndex).map((i) => entry(i, 1));
-  await scheduler.settle(store.append([{ group: GROUP, hardState: null, entries: missing }]));
+  await scheduler.settle(logStore.append([{ group: GROUP, hardState: null, entries: missing }]));
   expect(disk.isDamaged(GROUP)).toBe(false);
 });
 
 test("a full disk refuses writes with an error", async () => {
-  const { disk, store } = await withEntries(1);
+  const { disk, logStore } = await withEntries(1);
   disk.isFull = true;
   const write = { group: GROUP, hardState: null, entries: [entry(2, 1)] };
-  expect(store.append([write])).rejects.toThrow("disk is full");
+  expect(logStore.append([write])).rejects.toThrow("disk is full");
 });

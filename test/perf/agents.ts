@@ -104,7 +104,7 @@ function nodesIn(directory: string, places: readonly Place[]): ClusterNode[] {
   return nodes;
 }
 
-/** Starts one node after the other, with a pause: a start takes a second of a core, and running nodes need CPU, too. */
+/** Starts one node after the other, with a pause: a start takes a second of a processor, and running nodes need CPU, too. */
 async function startAll(nodes: readonly ClusterNode[]): Promise<void> {
   for (const node of nodes) {
     node.start();

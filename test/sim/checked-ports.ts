@@ -19,33 +19,33 @@ import {
 import type { Machine } from "./machine.ts";
 import { MAIN, type World } from "./world.ts";
 
-export function checkedLogStore(store: LogStore, machine: Machine, world: World): LogStore {
+export function checkedLogStore(logStore: LogStore, machine: Machine, world: World): LogStore {
   return {
-    open: () => store.open(),
-    create: (group, snapshot) => store.create(group, snapshot),
+    open: () => logStore.open(),
+    create: (group, snapshot) => logStore.create(group, snapshot),
     append: (writes) => {
       for (const write of writes) {
         world.invariants.appends(machine.node, write);
         world.rules.appends(machine, write);
         tellMoments(write, machine, world);
       }
-      return store.append(writes);
+      return logStore.append(writes);
     },
-    entries: (group, from, to, sizeBytesMax) => store.entries(group, from, to, sizeBytesMax),
-    termOf: (group, index) => store.termOf(group, index),
+    entries: (group, from, to, sizeBytesMax) => logStore.entries(group, from, to, sizeBytesMax),
+    termOf: (group, index) => logStore.termOf(group, index),
     compact: (group, snapshot) => {
       if (group === MAIN) world.rules.cuts(machine, snapshot);
-      return store.compact(group, snapshot);
+      return logStore.compact(group, snapshot);
     },
     reset: (group, snapshot) => {
       if (group === MAIN) world.rules.cuts(machine, snapshot);
-      return store.reset(group, snapshot);
+      return logStore.reset(group, snapshot);
     },
     remove: (group) => {
       world.dropped.add(group);
-      return store.remove(group);
+      return logStore.remove(group);
     },
-    close: () => store.close(),
+    close: () => logStore.close(),
   };
 }
 

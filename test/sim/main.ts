@@ -96,7 +96,7 @@ function showSummary(reports: readonly TimedReport[], realMs: number): void {
       `${reports.length} seeds, ${failed} failed`,
       `${((reports.length * 1_000) / realMs).toFixed(1)} seeds/s`,
       `${Math.round(cpuMs / reports.length)} ms of CPU a seed`,
-      `${Math.round(sum((report) => report.virtualMs) / cpuMs)} times real time a core`,
+      `${Math.round(sum((report) => report.virtualMs) / cpuMs)} times real time a processor`,
       `${sum((report) => report.okCount)} operations answered`,
       `${sum((report) => report.unknownCount)} unknown`,
       `${sum((report) => report.refusedCount)} refused`,

@@ -78,7 +78,7 @@ export interface Plan {
   readonly trailingCount: number;
   readonly tableCount: number;
   readonly electionMs: number;
-  /** How long a gateway repeats a request before it gives up. */
+  /** How long the client's node repeats a request before it gives up. */
   readonly retryMs: number;
   /** Bytes of entries in one append: 1 sends them one by one. */
   readonly appendBytesMax: number;

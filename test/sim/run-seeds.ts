@@ -1,4 +1,4 @@
-/** Runs seeds in several processes, one for each core, and passes on their reports. */
+/** Runs seeds in several processes, one for each processor, and passes on their reports. */
 
 import type { Report } from "./simulation.ts";
 import type { WorkerOrder } from "./worker.ts";

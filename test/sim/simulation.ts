@@ -18,7 +18,7 @@ import { Sharder } from "./actors/sharder.ts";
 import { Stranger } from "./actors/stranger.ts";
 import { TwoSides } from "./actors/two-sides.ts";
 import { Tyrant } from "./actors/tyrant.ts";
-import { Client, type Gateway } from "./actors/workload.ts";
+import { Client, type ClientNode } from "./actors/workload.ts";
 import { LIST } from "./checks/committed-content.ts";
 import { judge } from "./checks/history.ts";
 import { ownSequences, whatIsMissing } from "./checks/settled.ts";
@@ -280,7 +280,7 @@ class Run {
         history,
         nowMs: () => scheduler.nowMs,
         sleep: (delayMs) => this.#world.sleep(delayMs),
-        gateways: () => this.#world.gateways(),
+        clientNodes: () => this.#world.clientNodes(),
         note: (client, what) => trace.add(client, what),
         violated: (what) => this.#world.violated(what),
         watchQuorum: () => this.#world.rules.watchQuorum(),
@@ -309,10 +309,10 @@ class Run {
   }
 
   async #isServedBy(client: Client, name: string, token: string): Promise<boolean> {
-    const gateway = this.#world
-      .gateways()
-      .find((each: Gateway) => each.process.startsWith(`${name}.`));
-    return gateway !== undefined && client.writeThrough(gateway, `append log/x ${token}`);
+    const clientNode = this.#world
+      .clientNodes()
+      .find((each: ClientNode) => each.process.startsWith(`${name}.`));
+    return clientNode !== undefined && client.writeThrough(clientNode, `append log/x ${token}`);
   }
 
   async #replicasConverge(): Promise<void> {

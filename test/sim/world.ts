@@ -16,7 +16,7 @@ import {
 } from "../../src/base/index.ts";
 import { EPOCH_MS, type LogLine, MemoryNetwork, Scheduler } from "../memory/index.ts";
 import type { Askable } from "./actors/ask.ts";
-import type { Gateway } from "./actors/workload.ts";
+import type { ClientNode } from "./actors/workload.ts";
 import { CommittedContent } from "./checks/committed-content.ts";
 import { History } from "./checks/history.ts";
 import { type Evidence, Invariants } from "./checks/invariants.ts";
@@ -138,7 +138,7 @@ export class World {
     return this.machines.filter((machine) => machine.process !== null);
   }
 
-  gateways(): readonly Gateway[] {
+  clientNodes(): readonly ClientNode[] {
     return this.servers().flatMap((machine) => {
       const service = machine.process?.service(MAIN) ?? null;
       const askable = this.askable(machine);

@@ -107,7 +107,7 @@ class Issuer {
   readonly #account: AcmeAccount;
   readonly #order: Order;
   #directory = { newNonce: "", newAccount: "", newOrder: "" };
-  /** How the issuer calls the account. */
+  /** The name that the issuer has given the account. */
   #name: string | null = null;
   #nonce: string | null = null;
 
@@ -128,7 +128,7 @@ class Issuer {
     return this.ask(this.#directory.newOrder, wanted, orderShape);
   }
 
-  /** Has the issuer ask for the proof of one name. */
+  /** Makes the issuer check the proof for one name. */
   async prove(authorization: string): Promise<void> {
     const { said } = await this.ask(authorization, null, proofShape);
     if (said.status === "valid") return;

@@ -144,7 +144,7 @@ function isWebKey(publicKey: Uint8Array): boolean {
   return publicKey.length === PUBLIC_KEY_SIZE_BYTES && head.equals(PUBLIC_KEY_HEAD);
 }
 
-/** The names for a node's certificate: what it is called in usual local networks, and the addresses that it announces. */
+/** Returns the names for a node's certificate: its host names in usual local networks, and the addresses that it announces. */
 export function webNamesOf(node: string, apiAddresses: readonly string[]): readonly string[] {
   const hosts = apiAddresses.map((address) => hostOf(address));
   const given = hosts.filter((host) => isIP(host) !== 0 || isPrivateName(host));
@@ -290,7 +290,7 @@ function commonName(name: string): Uint8Array {
   return der(SEQUENCE, der(SET, entry));
 }
 
-/** Before 2050. */
+/** Encodes a time for a certificate. This form only works before 2050. */
 function time(timeMs: number): Uint8Array {
   const digits = new Date(timeMs).toISOString().replace(/[-:T]|\..*$/g, "");
   return der(UTC_TIME, utf8(`${digits.slice(2)}Z`));

@@ -120,7 +120,7 @@ export class BucketPlace implements CopyPlace {
   }
 }
 
-/** Ends soon after so many bytes, because a wrong service can send without end. */
+/** Stops soon after `sizeBytes`, because a faulty service can send without end. */
 async function* untilOver(sizeBytes: number, pieces: AsyncIterable<Uint8Array>) {
   let leftBytes = sizeBytes;
   for await (const piece of pieces) {

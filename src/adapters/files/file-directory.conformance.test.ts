@@ -10,7 +10,7 @@ fileStoreConformance("FileDirectory", () => {
   const open = () => new FileDirectory(join(path, "files"), incoming);
   mkdirSync(join(path, "copies"));
   return {
-    store: open(),
+    fileStore: open(),
     leave: (name, content) => writeFileSync(incoming(name), content),
     reopen: open,
     dispose: () => rmSync(path, { recursive: true }),

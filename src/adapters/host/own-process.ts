@@ -96,7 +96,7 @@ export function boundAccepts(guardPath: string): void {
   assert(isBound, "this runtime accepts connections by another call than accept4()");
 }
 
-/** On this port clients from other machines that do not speak TLS are told to (native/tell-of-tls.h); 0 for none. */
+/** Sets the port on which remote clients that do not speak TLS are told to use it (native/tell-of-tls.h); 0 for none. */
 export function tellOfTlsOn(port: number, guardPath: string): void {
   const { symbols } = dlopen(guardPath, {
     mycelium_tls_port: { args: [FFIType.i32], returns: FFIType.void },

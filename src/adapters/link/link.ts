@@ -304,7 +304,7 @@ export interface PaceOfPings {
 }
 
 const SMOOTHING = 1 / 8;
-/** A peer that sends anything is pinged only once in so many intervals, to measure the round trip. */
+/** A peer that sends anything is pinged only once in this many intervals, to measure the round trip. */
 const HEARD_INTERVALS = 50;
 
 export class Heartbeat {

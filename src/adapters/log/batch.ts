@@ -32,7 +32,7 @@ export type RecordType = "entry" | "moved" | "metadata";
 const TYPES: readonly RecordType[] = ["entry", "moved", "metadata"];
 const KINDS: readonly EntryKind[] = ["noop", "configuration", "command"];
 
-/** How far a group's log was. Two states with the same replace count differ only by appended entries. */
+/** The position of a group's log. Two states with the same replace count differ only by appended entries. */
 export interface GroupState {
   readonly number: number;
   readonly lastIndex: number;

@@ -41,7 +41,7 @@ function lastOf(model: Model): number {
 class Run {
   readonly disk = new FaultyDisk();
   readonly random: SeededRandom;
-  store: SegmentLogStore;
+  logStore: SegmentLogStore;
   /** The state after each operation since the last opening; the first is the state found then. */
   history: Models[] = [];
   /** How many of them are promised to survive. */
@@ -55,7 +55,7 @@ class Run {
     this.random = new SeededRandom(seed);
     this.comesAndGoes = comesAndGoes;
     this.groups = this.random.below(2) === 0 ? GROUPS : MANY_GROUPS;
-    this.store = this.#makeStore();
+    this.logStore = this.#makeStore();
   }
 
   #makeStore(): SegmentLogStore {
@@ -68,15 +68,15 @@ class Run {
   }
 
   async start(): Promise<void> {
-    await this.store.open();
-    for (const group of this.groups) await this.store.create(group, FIRST);
+    await this.logStore.open();
+    for (const group of this.groups) await this.logStore.create(group, FIRST);
     this.history = [new Map(this.groups.map((group) => [group, EMPTY]))];
     this.ackedCount = 1;
   }
 
   async reopen(): Promise<readonly RecoveredGroup[]> {
-    this.store = this.#makeStore();
-    return this.store.open();
+    this.logStore = this.#makeStore();
+    return this.logStore.open();
   }
 
   /** Issues an operation without waiting for it. */
@@ -93,7 +93,7 @@ class Run {
           : kind === 1 && this.random.below(4) === 0
             ? this.#reset(group, model)
             : kind === 2 && this.comesAndGoes && this.random.below(3) === 0
-              ? [null, this.store.remove(group)]
+              ? [null, this.logStore.remove(group)]
               : this.#append(group, model);
     const models = new Map(current);
     if (next === null) models.delete(group);
@@ -106,7 +106,7 @@ class Run {
   }
 
   #create(group: GroupId): [Model, Promise<void>] {
-    return [EMPTY, this.store.create(group, FIRST)];
+    return [EMPTY, this.logStore.create(group, FIRST)];
   }
 
   #append(group: GroupId, model: Model): [Model, Promise<void>] {
@@ -126,7 +126,7 @@ class Run {
       hardState: hardState ?? model.hardState,
       entries: [...kept, ...entries],
     };
-    return [next, this.store.append([{ group, hardState, entries }])];
+    return [next, this.logStore.append([{ group, hardState, entries }])];
   }
 
   #entry(index: number): LogEntry {
@@ -139,21 +139,21 @@ class Run {
     const term = model.entries.find((entry) => entry.index === index)?.term ?? asTerm(0);
     const snapshot = { index: asLogIndex(index), term, configuration: new Uint8Array(9) };
     const entries = model.entries.filter((entry) => entry.index > index);
-    return [{ ...model, snapshotIndex: index, entries }, this.store.compact(group, snapshot)];
+    return [{ ...model, snapshotIndex: index, entries }, this.logStore.compact(group, snapshot)];
   }
 
   #reset(group: GroupId, model: Model): [Model, Promise<void>] {
     const index = asLogIndex(lastOf(model) + this.random.below(20));
     const snapshot = { index, term: asTerm(this.#term), configuration: new Uint8Array(9) };
-    return [{ ...model, snapshotIndex: index, entries: [] }, this.store.reset(group, snapshot)];
+    return [{ ...model, snapshotIndex: index, entries: [] }, this.logStore.reset(group, snapshot)];
   }
 
-  /** What the store holds now, as models. */
+  /** Returns the log's current content as models. */
   read(groups: readonly RecoveredGroup[]): Models {
     return new Map(
       groups.map(({ group, snapshot, hardState, lastIndex }) => {
         const from = asLogIndex(snapshot.index + 1);
-        const entries = this.store.entries(group, from, lastIndex, ALL_BYTES);
+        const entries = this.logStore.entries(group, from, lastIndex, ALL_BYTES);
         expect(entries.length).toBe(lastIndex - snapshot.index);
         return [group, { snapshotIndex: snapshot.index, hardState, entries }];
       }),
@@ -193,7 +193,7 @@ describe("SegmentLogStore", () => {
             if (run.random.below(2) === 0) await step;
             if (run.disk.operationsLeft === 0) break;
           }
-          await run.store.append([]).catch(() => {});
+          await run.logStore.append([]).catch(() => {});
           run.disk.cutPower(run.random);
           const groups = await run.reopen();
           const found = run.read(groups);
@@ -229,7 +229,7 @@ describe("SegmentLogStore", () => {
         const run = new Run(seed);
         await run.start();
         for (let i = 0; i < 30; i++) await run.step();
-        await run.store.close();
+        await run.logStore.close();
         const names = run.disk.list();
         const name = names[run.random.below(names.length)]!;
         const usedBytes = name === "votes" ? 300_000 : run.disk.files.get(name)!.current.length;
@@ -243,10 +243,10 @@ describe("SegmentLogStore", () => {
           return;
         }
         checkDamage(run, groups, expected);
-        await run.store.close();
+        await run.logStore.close();
         checkDamage(run, await run.reopen(), expected);
         await heal(run, expected);
-        await run.store.close();
+        await run.logStore.close();
         const healed = await run.reopen();
         for (const group of healed) expect(group.damagedUpTo).toBeNull();
         for (const [group, model] of run.read(healed)) {
@@ -305,10 +305,10 @@ function checkDamage(run: Run, groups: readonly RecoveredGroup[], expected: Mode
 
 async function heal(run: Run, expected: Models): Promise<void> {
   for (const [group, model] of expected) {
-    const held = run.store.termOf(group, asLogIndex(lastOf(model))) !== null;
+    const held = run.logStore.termOf(group, asLogIndex(lastOf(model))) !== null;
     if (held) continue;
-    const missing = model.entries.filter((each) => run.store.termOf(group, each.index) === null);
-    await run.store.append([{ group, hardState: null, entries: missing }]);
+    const missing = model.entries.filter((each) => run.logStore.termOf(group, each.index) === null);
+    await run.logStore.append([{ group, hardState: null, entries: missing }]);
   }
-  await run.store.append([]);
+  await run.logStore.append([]);
 }

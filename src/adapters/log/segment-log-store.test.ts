@@ -25,16 +25,16 @@ import { FaultyDisk } from "./testing/faulty-disk.ts";
 logStoreConformance("segment files", () => {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), "mycelium-log-"));
   const make = () => new SegmentLogStore({ directory: path.join(directory, "log") });
-  let store = make();
+  let logStore = make();
   return {
-    store,
+    logStore,
     async reopen() {
-      await store.close();
-      store = make();
-      return store;
+      await logStore.close();
+      logStore = make();
+      return logStore;
     },
     async dispose() {
-      await store.close();
+      await logStore.close();
       fs.rmSync(directory, { recursive: true });
     },
   };
@@ -43,15 +43,15 @@ logStoreConformance("segment files", () => {
 logStoreConformance("tiny segments and no cache", () => {
   const disk = new FaultyDisk();
   const options = { directory: "memory", disk, segmentSizeBytes: 9_000, cacheSizeBytes: 0 };
-  let store = new SegmentLogStore(options);
+  let logStore = new SegmentLogStore(options);
   return {
-    store,
+    logStore,
     async reopen() {
-      await store.close();
-      store = new SegmentLogStore(options);
-      return store;
+      await logStore.close();
+      logStore = new SegmentLogStore(options);
+      return logStore;
     },
-    dispose: () => store.close(),
+    dispose: () => logStore.close(),
   };
 });
 
@@ -64,27 +64,27 @@ function entry(index: number, sizeBytes = 10): LogEntry {
 }
 
 async function openedStore(disk: FaultyDisk, segmentSizeBytes = 1 << 20): Promise<SegmentLogStore> {
-  const store = new SegmentLogStore({ directory: "memory", disk, segmentSizeBytes });
-  const groups = await store.open();
-  if (groups.length === 0) await store.create(MAIN, NOTHING);
-  return store;
+  const logStore = new SegmentLogStore({ directory: "memory", disk, segmentSizeBytes });
+  const groups = await logStore.open();
+  if (groups.length === 0) await logStore.create(MAIN, NOTHING);
+  return logStore;
 }
 
-function append(store: SegmentLogStore, index: number, sizeBytes?: number): Promise<void> {
+function append(logStore: SegmentLogStore, index: number, sizeBytes?: number): Promise<void> {
   const entries = [entry(index, sizeBytes)];
-  return store.append([{ group: MAIN, hardState: null, entries }]);
+  return logStore.append([{ group: MAIN, hardState: null, entries }]);
 }
 
 describe("SegmentLogStore", () => {
   test("what was written and not synced survives a power cut once a later start has found it", async () => {
     for (let seed = 0; seed < 40; seed++) {
       const disk = new FaultyDisk();
-      const store = await openedStore(disk);
-      await append(store, 1);
+      const logStore = await openedStore(disk);
+      await append(logStore, 1);
       const { promise, reject } = Promise.withResolvers<void>();
       disk.syncGate = promise;
       const hardState = { term: asTerm(7), votedFor: asReplicaId("x") };
-      const refused = store
+      const refused = logStore
         .append([{ group: MAIN, hardState, entries: [entry(2)] }])
         .catch(errorCodeOf);
       for (let i = 0; i < 9; i++) await null;
@@ -102,14 +102,14 @@ describe("SegmentLogStore", () => {
 
   test("one sync serves all appends that came while the one before was under way", async () => {
     const disk = new FaultyDisk();
-    const store = await openedStore(disk);
+    const logStore = await openedStore(disk);
     const { promise, resolve } = Promise.withResolvers<void>();
     disk.syncGate = promise;
     const before = disk.syncCount;
-    const first = append(store, 1);
+    const first = append(logStore, 1);
     await Promise.resolve();
     await Promise.resolve();
-    const rest = Array.from({ length: 50 }, (_, i) => append(store, i + 2));
+    const rest = Array.from({ length: 50 }, (_, i) => append(logStore, i + 2));
     disk.syncGate = null;
     resolve();
     await Promise.all([first, ...rest]);
@@ -118,19 +118,19 @@ describe("SegmentLogStore", () => {
 
   test("entries on disk can be read while those behind them are being written", async () => {
     const disk = new FaultyDisk();
-    const store = new SegmentLogStore({ directory: "memory", disk, cacheSizeBytes: 0 });
-    await store.open();
-    await store.create(MAIN, NOTHING);
-    await append(store, 1);
+    const logStore = new SegmentLogStore({ directory: "memory", disk, cacheSizeBytes: 0 });
+    await logStore.open();
+    await logStore.create(MAIN, NOTHING);
+    await append(logStore, 1);
     const { promise, resolve } = Promise.withResolvers<void>();
     disk.writeGate = promise;
-    const written = append(store, 2);
+    const written = append(logStore, 2);
     for (let i = 0; i < 5; i++) await null;
-    const read = store.entries(MAIN, asLogIndex(1), asLogIndex(2), 1 << 20);
+    const read = logStore.entries(MAIN, asLogIndex(1), asLogIndex(2), 1 << 20);
     expect(read).toEqual([entry(1), entry(2)]);
     resolve();
     await written;
-    expect(store.entries(MAIN, asLogIndex(1), asLogIndex(2), 1 << 20)).toEqual(read);
+    expect(logStore.entries(MAIN, asLogIndex(1), asLogIndex(2), 1 << 20)).toEqual(read);
   });
 
   test("an entry can be read while it is being moved out of an old segment", async () => {
@@ -138,26 +138,26 @@ describe("SegmentLogStore", () => {
     const entryCount = 6;
     for (let index = 1; index <= entryCount; index++) {
       // Each start begins a segment.
-      const store = await openedStore(disk);
-      await append(store, index);
-      await store.close();
+      const logStore = await openedStore(disk);
+      await append(logStore, index);
+      await logStore.close();
     }
-    const store = await openedStore(disk);
+    const logStore = await openedStore(disk);
     const first = Promise.withResolvers<void>();
     const move = Promise.withResolvers<void>();
     disk.writeGate = first.promise;
-    const written = append(store, entryCount + 1);
+    const written = append(logStore, entryCount + 1);
     for (let i = 0; i < 5; i++) await null;
     disk.writeGate = move.promise;
     first.resolve();
     await written;
     const all = Array.from({ length: entryCount + 1 }, (_, i) => entry(i + 1));
-    const read = () => store.entries(MAIN, asLogIndex(1), asLogIndex(entryCount + 1), 1 << 20);
+    const read = () => logStore.entries(MAIN, asLogIndex(1), asLogIndex(entryCount + 1), 1 << 20);
     expect(read()).toEqual(all);
     const segmentCount = disk.list().length;
     disk.writeGate = null;
     move.resolve();
-    await append(store, entryCount + 2);
+    await append(logStore, entryCount + 2);
     expect(read()).toEqual(all);
     expect(disk.list().length).toBeLessThan(segmentCount);
   });
@@ -166,41 +166,41 @@ describe("SegmentLogStore", () => {
     const disk = new FaultyDisk();
     for (let index = 1; index <= 6; index++) {
       // Each start begins a segment.
-      const store = await openedStore(disk);
-      await append(store, index);
-      await store.close();
+      const logStore = await openedStore(disk);
+      await append(logStore, index);
+      await logStore.close();
     }
-    const store = await openedStore(disk);
+    const logStore = await openedStore(disk);
     const quiet = asGroupId("quiet");
     const written = Promise.withResolvers<void>();
     disk.writeGate = written.promise;
-    const created = store.create(quiet, NOTHING);
+    const created = logStore.create(quiet, NOTHING);
     for (let i = 0; i < 5; i++) await null;
-    const removed = store.remove(MAIN);
+    const removed = logStore.remove(MAIN);
     disk.writeGate = null;
     written.resolve();
     await Promise.all([created, removed]);
-    await store.append([{ group: quiet, hardState: null, entries: [entry(1)] }]);
+    await logStore.append([{ group: quiet, hardState: null, entries: [entry(1)] }]);
     expect(disk.list().filter((name) => name.endsWith(".log"))).toHaveLength(1);
-    await store.close();
+    await logStore.close();
     const again = new SegmentLogStore({ directory: "memory", disk });
     expect((await again.open()).map(({ group }) => group)).toEqual([quiet]);
   });
 
   test("holds as many groups as the vote file has room for, and refuses one more", async () => {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), "mycelium-log-"));
-    const store = new SegmentLogStore({ directory });
-    await store.open();
+    const logStore = new SegmentLogStore({ directory });
+    await logStore.open();
     // Seven voters with the longest ids, as good as.
     const first = { ...NOTHING, configuration: new Uint8Array(7 * 80) };
     const hardState = { term: asTerm(2 ** 40), votedFor: asReplicaId("v".repeat(60)) };
     const groups = Array.from({ length: 256 }, (_, i) => asGroupId(`shard-${i}`.padEnd(40, "x")));
-    await Promise.all(groups.map((group) => store.create(group, first)));
-    await store.append(groups.map((group) => ({ group, hardState, entries: [] })));
-    expect(await store.create(MAIN, first).catch(errorCodeOf)).toBe("OVERLOADED");
-    await store.remove(groups[0]!);
-    await store.create(MAIN, first);
-    await store.close();
+    await Promise.all(groups.map((group) => logStore.create(group, first)));
+    await logStore.append(groups.map((group) => ({ group, hardState, entries: [] })));
+    expect(await logStore.create(MAIN, first).catch(errorCodeOf)).toBe("OVERLOADED");
+    await logStore.remove(groups[0]!);
+    await logStore.create(MAIN, first);
+    await logStore.close();
     const again = new SegmentLogStore({ directory });
     expect(await again.open()).toHaveLength(256);
     await again.close();
@@ -218,14 +218,14 @@ describe("SegmentLogStore", () => {
 
   test("a full disk refuses, and the next append after room returned keeps everything", async () => {
     const disk = new FaultyDisk();
-    const store = await openedStore(disk);
-    await append(store, 1);
+    const logStore = await openedStore(disk);
+    await append(logStore, 1);
     disk.roomBytes = 100;
-    expect(errorCodeOf(await append(store, 2, 5_000).catch((error) => error))).toBe("DISK_FULL");
-    expect(errorCodeOf(await append(store, 3).catch((error) => error))).toBe("DISK_FULL");
+    expect(errorCodeOf(await append(logStore, 2, 5_000).catch((error) => error))).toBe("DISK_FULL");
+    expect(errorCodeOf(await append(logStore, 3).catch((error) => error))).toBe("DISK_FULL");
     disk.roomBytes = Number.POSITIVE_INFINITY;
-    await store.append([]);
-    await store.close();
+    await logStore.append([]);
+    await logStore.close();
     const again = await openedStore(disk);
     expect(again.entries(MAIN, asLogIndex(1), asLogIndex(9), 1 << 20)).toEqual([
       entry(1),
@@ -236,45 +236,49 @@ describe("SegmentLogStore", () => {
 
   test("a full disk that needs a new segment refuses and recovers too", async () => {
     const disk = new FaultyDisk();
-    const store = await openedStore(disk, 10_000);
-    await append(store, 1, 3_000);
+    const logStore = await openedStore(disk, 10_000);
+    await append(logStore, 1, 3_000);
     disk.roomBytes = 0;
-    expect(errorCodeOf(await append(store, 2, 9_000).catch((error) => error))).toBe("DISK_FULL");
+    expect(errorCodeOf(await append(logStore, 2, 9_000).catch((error) => error))).toBe("DISK_FULL");
     disk.roomBytes = Number.POSITIVE_INFINITY;
-    await append(store, 3);
-    await store.close();
+    await append(logStore, 3);
+    await logStore.close();
     const again = await openedStore(disk);
     expect(again.entries(MAIN, asLogIndex(1), asLogIndex(9), 1 << 20)).toHaveLength(3);
   });
 
   test("a failed sync is never tried again: the log is dead and says so", async () => {
     const disk = new FaultyDisk();
-    const store = await openedStore(disk);
-    await append(store, 1);
+    const logStore = await openedStore(disk);
+    await append(logStore, 1);
     disk.failNextSync = true;
-    const codes = [append(store, 2), append(store, 3)].map((each) => each.catch((error) => error));
+    const codes = [append(logStore, 2), append(logStore, 3)].map((each) =>
+      each.catch((error) => error),
+    );
     for (const refusal of await Promise.all(codes)) {
       expect(errorCodeOf(refusal)).toBe("STATE_NOT_WRITABLE");
     }
     const before = disk.syncCount;
-    expect(errorCodeOf(await append(store, 4).catch((error) => error))).toBe("STATE_NOT_WRITABLE");
+    expect(errorCodeOf(await append(logStore, 4).catch((error) => error))).toBe(
+      "STATE_NOT_WRITABLE",
+    );
     expect(disk.syncCount).toBe(before);
   });
 
   test("compaction deletes segments, also when a quiet group has entries in an old one", async () => {
     const disk = new FaultyDisk();
-    const store = await openedStore(disk, 20_000);
+    const logStore = await openedStore(disk, 20_000);
     const quiet = asGroupId("quiet");
-    await store.create(quiet, NOTHING);
-    await store.append([{ group: quiet, hardState: null, entries: [entry(1), entry(2)] }]);
+    await logStore.create(quiet, NOTHING);
+    await logStore.append([{ group: quiet, hardState: null, entries: [entry(1), entry(2)] }]);
     for (let index = 1; index <= 400; index++) {
-      await append(store, index, 1_000);
+      await append(logStore, index, 1_000);
       if (index % 20 !== 0) continue;
-      await store.compact(MAIN, { ...NOTHING, index: asLogIndex(index - 5), term: asTerm(1) });
+      await logStore.compact(MAIN, { ...NOTHING, index: asLogIndex(index - 5), term: asTerm(1) });
     }
-    await store.append([]);
+    await logStore.append([]);
     expect(disk.list().length).toBeLessThan(9);
-    await store.close();
+    await logStore.close();
     const again = await openedStore(disk);
     expect(again.entries(quiet, asLogIndex(1), asLogIndex(2), 1 << 20)).toEqual([
       entry(1),
@@ -285,24 +289,24 @@ describe("SegmentLogStore", () => {
 
   test("a checksum that is wrong on reading back is an error, not an entry", async () => {
     const disk = new FaultyDisk();
-    const store = new SegmentLogStore({ directory: "memory", disk, cacheSizeBytes: 0 });
-    await store.open();
-    await store.create(MAIN, NOTHING);
-    await append(store, 1, 2_000);
-    await append(store, 2, 2_000);
+    const logStore = new SegmentLogStore({ directory: "memory", disk, cacheSizeBytes: 0 });
+    await logStore.open();
+    await logStore.create(MAIN, NOTHING);
+    await append(logStore, 1, 2_000);
+    await append(logStore, 2, 2_000);
     const name = disk.list().find((each) => each.endsWith(".log"))!;
     const at = Buffer.from(disk.files.get(name)!.current).indexOf(Buffer.alloc(2_000, 1));
     disk.flipBit(name, at + 100, 3);
-    const read = () => store.entries(MAIN, asLogIndex(1), asLogIndex(1), 1 << 20);
+    const read = () => logStore.entries(MAIN, asLogIndex(1), asLogIndex(1), 1 << 20);
     expect(read).toThrow("checksum");
   });
 
   test("both copies of the votes damaged is STATE_CORRUPT", async () => {
     const disk = new FaultyDisk();
-    const store = await openedStore(disk);
+    const logStore = await openedStore(disk);
     const hardState = { term: asTerm(9), votedFor: null };
-    await store.append([{ group: MAIN, hardState, entries: [entry(1)] }]);
-    await store.close();
+    await logStore.append([{ group: MAIN, hardState, entries: [entry(1)] }]);
+    await logStore.close();
     for (const offset of [20, 20 + 256 * 1_024]) disk.flipBit("votes", offset, 0);
     const opening = openedStore(disk).catch((error) => error);
     expect(errorCodeOf(await opening)).toBe("STATE_CORRUPT");
@@ -310,12 +314,12 @@ describe("SegmentLogStore", () => {
 
   test("the newest copy of the votes damaged loses no vote: the log has it too", async () => {
     const disk = new FaultyDisk();
-    const store = await openedStore(disk);
+    const logStore = await openedStore(disk);
     for (let term = 1; term <= 4; term++) {
       const hardState = { term: asTerm(term), votedFor: null };
-      await store.append([{ group: MAIN, hardState, entries: [] }]);
+      await logStore.append([{ group: MAIN, hardState, entries: [] }]);
     }
-    await store.close();
+    await logStore.close();
     disk.flipBit("votes", 20 + 256 * 1_024, 0);
     const again = new SegmentLogStore({ directory: "memory", disk });
     expect((await again.open())[0]!.hardState.term).toBe(asTerm(4));
@@ -325,15 +329,15 @@ describe("SegmentLogStore", () => {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), "mycelium-log-"));
     const script = `
       const { SegmentLogStore } = await import(${JSON.stringify(path.join(import.meta.dir, "index.ts"))});
-      const store = new SegmentLogStore({ directory: ${JSON.stringify(directory)}, segmentSizeBytes: 40_000 });
-      const [group] = await store.open();
+      const logStore = new SegmentLogStore({ directory: ${JSON.stringify(directory)}, segmentSizeBytes: 40_000 });
+      const [group] = await logStore.open();
       if (group === undefined) {
-        await store.create("main", { index: 0, term: 0, configuration: new Uint8Array(0) });
+        await logStore.create("main", { index: 0, term: 0, configuration: new Uint8Array(0) });
       }
       for (let index = (group?.lastIndex ?? 0) + 1; ; index++) {
         const payload = new Uint8Array(10).fill(index);
         const entries = [{ index, term: 1, kind: "command", payload }];
-        await store.append([{ group: "main", hardState: null, entries }]);
+        await logStore.append([{ group: "main", hardState: null, entries }]);
         console.log(index);
       }`;
     let acked = 0;
@@ -347,22 +351,22 @@ describe("SegmentLogStore", () => {
         if (acked >= target) writer.kill(9);
       }
       await writer.exited;
-      const store = new SegmentLogStore({ directory });
-      const [group] = await store.open();
+      const logStore = new SegmentLogStore({ directory });
+      const [group] = await logStore.open();
       expect(group!.lastIndex).toBeGreaterThanOrEqual(acked);
       expect(group!.damagedUpTo).toBeNull();
       const last = asLogIndex(acked);
-      expect(store.entries(MAIN, asLogIndex(1), last, 1 << 30)).toEqual(
+      expect(logStore.entries(MAIN, asLogIndex(1), last, 1 << 30)).toEqual(
         Array.from({ length: acked }, (_, i) => entry(i + 1)),
       );
-      await store.close();
+      await logStore.close();
     }
     fs.rmSync(directory, { recursive: true });
   }, 30_000);
 
   test("an unusable directory is refused with a reason", async () => {
-    const store = new SegmentLogStore({ directory: "/proc/mycelium-log" });
-    const refusal = await store.open().catch((error) => error);
+    const logStore = new SegmentLogStore({ directory: "/proc/mycelium-log" });
+    const refusal = await logStore.open().catch((error) => error);
     expect(errorCodeOf(refusal)).toBe("STATE_NOT_WRITABLE");
   });
 });
@@ -370,9 +374,9 @@ describe("SegmentLogStore", () => {
 test("a node that was killed while it made a new segment starts again, whatever size that has", async () => {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), "mycelium-log-"));
   for (const sizeBytes of [0, 100, 9_000]) {
-    const store = new SegmentLogStore({ directory });
-    if ((await store.open()).length === 0) await store.create(MAIN, NOTHING);
-    await store.close();
+    const logStore = new SegmentLogStore({ directory });
+    if ((await logStore.open()).length === 0) await logStore.create(MAIN, NOTHING);
+    await logStore.close();
     const last = fs
       .readdirSync(directory)
       .filter((name) => /^\d+\.log$/.test(name))

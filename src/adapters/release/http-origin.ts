@@ -73,7 +73,7 @@ export class HttpOrigin implements Origin {
       }
       watch.stop();
       abort.abort();
-      // Some stores answer 403 for files that do not exist.
+      // Some servers answer 403 for files that do not exist.
       if (status === 404 || status === 403 || status === 410) return null;
       throw new Error(`the server answered ${status}`);
     } catch (error) {

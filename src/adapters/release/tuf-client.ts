@@ -6,7 +6,7 @@
 
 import { equalBytes, unlessRefused } from "../../base/index.ts";
 import { metadataPath, TrustedMetadata } from "../../domain/update/index.ts";
-import type { MetadataStore } from "./metadata-store.ts";
+import type { MetadataDirectory } from "./metadata-directory.ts";
 import type { Origin } from "./origin.ts";
 import { missing, TufRepository, unlessInvalid } from "./tuf-repository.ts";
 
@@ -17,7 +17,7 @@ const SNAPSHOT_SIZE_MAX = 2 * 1_024 * 1_024;
 const NEW_ROOTS_MAX = 256;
 
 export interface TufClientOptions {
-  readonly store: MetadataStore;
+  readonly metadata: MetadataDirectory;
   /** The root that is trusted without proof: built into the program or configured. */
   readonly trustedRoot: Uint8Array;
 }
@@ -41,43 +41,43 @@ export class TufClient {
     trusted.requireFreshRoot(nowMs);
     const timestamp = await this.#updateTimestamp(trusted, origin, nowMs);
     const snapshot = await this.#updateSnapshot(trusted, origin, nowMs);
-    const repository = new TufRepository(this.#options.store, trusted, origin, nowMs, {
+    const repository = new TufRepository(this.#options.metadata, trusted, origin, nowMs, {
       timestamp,
       snapshot,
     });
     await repository.load("targets", trusted.topDelegator);
     await this.#completeHistory(origin);
-    this.#options.store.saveTime(nowMs);
+    this.#options.metadata.saveTime(nowMs);
     return repository;
   }
 
   /** Starts with the stored root if the configured one is in its history. Else only the configured one is trusted. */
   #start(): TrustedMetadata {
-    const { store, trustedRoot } = this.#options;
+    const { metadata, trustedRoot } = this.#options;
     const configured = new TrustedMetadata(trustedRoot);
-    const stored = store.read("root");
-    const known = store.readRoot(configured.root.version);
+    const stored = metadata.read("root");
+    const known = metadata.readRoot(configured.root.version);
     if (stored !== null && known !== null && equalBytes(known, trustedRoot)) {
       const trusted = unlessInvalid(() => new TrustedMetadata(stored));
       if (trusted !== null) return trusted;
     }
-    store.clear();
-    store.writeRoot(configured.root.version, trustedRoot);
+    metadata.clear();
+    metadata.writeRoot(configured.root.version, trustedRoot);
     return configured;
   }
 
   async #updateRoot(trusted: TrustedMetadata, origin: Origin): Promise<void> {
-    const { store } = this.#options;
+    const { metadata } = this.#options;
     for (let count = 0; count < NEW_ROOTS_MAX; count++) {
       const version = trusted.root.version + 1;
       const bytes = await origin.read(metadataPath("root", version), ROOT_SIZE_MAX);
       if (bytes === null) return;
       if (trusted.updateRoot(bytes)) {
         // Removed before the root is stored, so that a crash in between cannot leave them.
-        store.remove("timestamp");
-        store.remove("snapshot");
+        metadata.remove("timestamp");
+        metadata.remove("snapshot");
       }
-      store.writeRoot(version, bytes);
+      metadata.writeRoot(version, bytes);
     }
   }
 
@@ -87,15 +87,15 @@ export class TufClient {
    * are ignored, because the refresh does not need them.
    */
   async #completeHistory(origin: Origin): Promise<void> {
-    const { store } = this.#options;
-    let [version = 1] = store.rootVersions();
-    let next = store.readRoot(version);
+    const { metadata } = this.#options;
+    let [version = 1] = metadata.rootVersions();
+    let next = metadata.readRoot(version);
     for (let count = 0; version > 1 && next !== null && count < NEW_ROOTS_MAX; count++) {
       version--;
       const path = metadataPath("root", version);
       const bytes = await unlessRefused(origin.read(path, ROOT_SIZE_MAX));
       if (bytes === null || !isFollowedBy(bytes, version, next)) return;
-      store.writePastRoot(version, bytes);
+      metadata.writePastRoot(version, bytes);
       next = bytes;
     }
   }
@@ -105,13 +105,13 @@ export class TufClient {
     origin: Origin,
     nowMs: number,
   ): Promise<Uint8Array> {
-    const { store } = this.#options;
-    const old = store.read("timestamp");
+    const { metadata } = this.#options;
+    const old = metadata.read("timestamp");
     if (old !== null) unlessInvalid(() => trusted.restoreTimestamp(old));
     const path = metadataPath("timestamp", null);
     const bytes = (await origin.read(path, TIMESTAMP_SIZE_MAX)) ?? missing(path, origin);
     if (!trusted.updateTimestamp(bytes, nowMs) && old !== null) return old;
-    store.write("timestamp", bytes);
+    metadata.write("timestamp", bytes);
     return bytes;
   }
 
@@ -120,15 +120,15 @@ export class TufClient {
     origin: Origin,
     nowMs: number,
   ): Promise<Uint8Array> {
-    const { store } = this.#options;
-    const old = store.read("snapshot");
+    const { metadata } = this.#options;
+    const old = metadata.read("snapshot");
     if (old !== null && unlessInvalid(() => trusted.restoreSnapshot(old, nowMs)) === true)
       return old;
     const { version, length } = trusted.snapshotFile;
     const path = metadataPath("snapshot", trusted.isConsistent ? version : null);
     const bytes = (await origin.read(path, length ?? SNAPSHOT_SIZE_MAX)) ?? missing(path, origin);
     trusted.updateSnapshot(bytes, nowMs);
-    store.write("snapshot", bytes);
+    metadata.write("snapshot", bytes);
     return bytes;
   }
 }

@@ -26,7 +26,7 @@ import {
 } from "../../domain/update/index.ts";
 import type { OriginProblem, ReleaseFile, ReleaseSource } from "../../ports/index.ts";
 import { HttpOrigin } from "./http-origin.ts";
-import { MetadataStore } from "./metadata-store.ts";
+import { MetadataDirectory } from "./metadata-directory.ts";
 import {
   collect,
   DirectoryOrigin,
@@ -53,7 +53,7 @@ export interface TufReleaseSourceOptions {
 
 export class TufReleaseSource implements ReleaseSource {
   readonly #options: TufReleaseSourceOptions;
-  readonly #store: MetadataStore;
+  readonly #metadata: MetadataDirectory;
   readonly #client: TufClient;
   readonly #downloads: TargetDownloads;
   #repository: TufRepository | null = null;
@@ -63,8 +63,8 @@ export class TufReleaseSource implements ReleaseSource {
 
   constructor(options: TufReleaseSourceOptions) {
     this.#options = options;
-    this.#store = new MetadataStore(path.join(options.directory, "metadata"));
-    this.#client = new TufClient({ store: this.#store, trustedRoot: options.trustedRoot });
+    this.#metadata = new MetadataDirectory(path.join(options.directory, "metadata"));
+    this.#client = new TufClient({ metadata: this.#metadata, trustedRoot: options.trustedRoot });
     this.#downloads = new TargetDownloads(path.join(options.directory, "downloads"));
   }
 
@@ -147,7 +147,7 @@ export class TufReleaseSource implements ReleaseSource {
 
   async #refresh(nowMs: number): Promise<Release | null> {
     const { origins, builtAtMs } = this.#options;
-    const timeMs = Math.max(nowMs, builtAtMs, this.#store.savedTimeMs());
+    const timeMs = Math.max(nowMs, builtAtMs, this.#metadata.savedTimeMs());
     const problems: OriginProblem[] = [];
     let newest: TufRepository | null = null;
     for (const origin of origins) {

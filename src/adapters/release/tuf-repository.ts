@@ -14,7 +14,7 @@ import {
   tufReasonOf,
   tufRefusal,
 } from "../../domain/update/index.ts";
-import type { MetadataStore } from "./metadata-store.ts";
+import type { MetadataDirectory } from "./metadata-directory.ts";
 import type { Origin } from "./origin.ts";
 
 const TARGETS_SIZE_MAX = 5 * 1_024 * 1_024;
@@ -27,7 +27,7 @@ interface Heads {
 }
 
 export class TufRepository {
-  readonly #store: MetadataStore;
+  readonly #metadata: MetadataDirectory;
   readonly #trusted: TrustedMetadata;
   readonly #origin: Origin;
   readonly #nowMs: number;
@@ -35,13 +35,13 @@ export class TufRepository {
   readonly #targets = new Map<string, Uint8Array>();
 
   constructor(
-    store: MetadataStore,
+    metadata: MetadataDirectory,
     trusted: TrustedMetadata,
     origin: Origin,
     nowMs: number,
     heads: Heads,
   ) {
-    this.#store = store;
+    this.#metadata = metadata;
     this.#trusted = trusted;
     this.#origin = origin;
     this.#nowMs = nowMs;
@@ -91,7 +91,7 @@ export class TufRepository {
    * before.
    */
   async load(role: string, delegator: Delegator): Promise<Targets> {
-    const old = this.#targets.get(role) ?? this.#store.read(role);
+    const old = this.#targets.get(role) ?? this.#metadata.read(role);
     if (old !== null) {
       const targets = unlessInvalid(() => this.#read(role, delegator, old));
       if (targets !== null) return this.#keep(role, old, targets);
@@ -102,7 +102,7 @@ export class TufRepository {
     const bytes = await this.#origin.read(path, file.length ?? TARGETS_SIZE_MAX);
     const fresh = bytes ?? missing(path, this.#origin);
     const targets = this.#read(role, delegator, fresh);
-    this.#store.write(role, fresh);
+    this.#metadata.write(role, fresh);
     return this.#keep(role, fresh, targets);
   }
 
@@ -112,8 +112,8 @@ export class TufRepository {
    */
   metadataFiles(): ReadonlyMap<string, Uint8Array> {
     const files = new Map<string, Uint8Array>();
-    for (const version of this.#store.rootVersions()) {
-      const bytes = this.#store.readRoot(version);
+    for (const version of this.#metadata.rootVersions()) {
+      const bytes = this.#metadata.readRoot(version);
       const isPast = version <= this.#trusted.root.version;
       if (bytes !== null && isPast) files.set(metadataPath("root", version), bytes);
     }

@@ -143,7 +143,7 @@ export class ConfinedProcess {
       this.pipe.receive(piece);
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
-      this.end("it wrote nonsense to its agent");
+      this.end("it sent its agent invalid data");
     }
   }
 

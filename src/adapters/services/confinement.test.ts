@@ -374,7 +374,7 @@ test("a service may print bytes that are no text, and lines longer than the agen
 
 test("a service that writes nonsense to its agent is ended, and its errors are no bugs of the agent", async () => {
   const liar = serviceOf("fs.writeSync(3, Buffer.alloc(100, 255)); return new Response();");
-  expect(await answerOf(liar).catch((error) => error.message)).toContain("it wrote nonsense");
+  expect(await answerOf(liar).catch((error) => error.message)).toContain("invalid data");
   expect(liar.wasKilled).toBe(false);
   const request = { method: "GET", url: "nowhere", headers: [] };
   const strange = serviceOf("return new Response();");

@@ -17,7 +17,7 @@ const TIMERS = {
   },
 };
 
-/** `socket`: what the client sends if the request is for a WebSocket. */
+/** Answers a request. `socket` is the client's data if the request is for a WebSocket. */
 export type Fetch = (
   request: Request,
   socket: ReadableStream<Uint8Array> | null,
@@ -48,13 +48,13 @@ export class HttpAnswers {
   async serve(what: string, said: Uint8Array): Promise<Uint8Array> {
     if (what === "rest" || what === "drop") return this.#bodies.read(what, said);
     if (what !== "fetch") return EMPTY_BYTES;
-    // Programs end their streams of events when the request's signal says that the client has left.
+    // Programs end their event streams when the request's signal says that the client has left.
     const leaving = new AbortController();
     const { request, socket } = decodeRequest(said, this.#ask, leaving.signal);
     return encodeAnswer(await this.#fetch(request, socket), this.#bodies, () => leaving.abort());
   }
 
-  /** Has the other end answer. */
+  /** Sends a request to the other end, and returns its answer. */
   async fetch(request: Request): Promise<Response> {
     return decodeAnswer(
       await this.#ask("fetch", await encodeRequest(request, this.#bodies)),

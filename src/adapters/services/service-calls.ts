@@ -46,7 +46,7 @@ export class ServiceCalls {
       return await this.#send(what, said);
     } catch (error) {
       if (error instanceof MyceliumError) throw error;
-      // What the process says of itself is never a bug of this one.
+      // Errors that the service's process reports are never bugs of the agent.
       const message = `Cannot ask the service: ${reasonOf(error)}`;
       throw new MyceliumError("MALFORMED", message, { cause: error });
     } finally {

@@ -198,7 +198,7 @@ export class ServiceMain {
   }
 }
 
-/** Without the lines of code around it, which Bun would print, and without this executable's functions. */
+/** Returns an error's trace without the source lines that Bun would print, and without this executable's functions. */
 export function traceOf(error: unknown): unknown {
   return error instanceof Error ? error.stack?.replace(/\n.*\/\$bunfs\/.*/g, "") : error;
 }

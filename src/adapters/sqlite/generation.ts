@@ -38,7 +38,7 @@ export function openGeneration(directory: string): number {
   return generation;
 }
 
-/** Durable when it returns. */
+/** Switches to this generation. The change is durable when this returns. */
 export function setGeneration(directory: string, generation: number): void {
   writeDurablySync(join(directory, POINTER), `${generation}\n`);
 }
@@ -117,7 +117,7 @@ function corrupt(directory: string, found: string): MyceliumError {
 
 const SHA256_SIZE = 32;
 
-/** Durable when it returns. */
+/** Records which snapshot the database began with. The record is durable when this returns. */
 export function writeInstalled(databasePath: string, meta: SnapshotMeta): void {
   const writer = new PackWriter();
   writer.varint(meta.index);
@@ -127,7 +127,7 @@ export function writeInstalled(databasePath: string, meta: SnapshotMeta): void {
   writeDurablySync(pathBeside(databasePath), Buffer.concat([sha256(content), content]));
 }
 
-/** Null if the database began empty. Throws STATE_CORRUPT. */
+/** Reads which snapshot the database began with; null if it began empty. Throws STATE_CORRUPT. */
 export function readInstalled(databasePath: string): SnapshotMeta | null {
   const path = pathBeside(databasePath);
   if (!existsSync(path)) return null;

@@ -61,8 +61,8 @@ export function takesMany(target: string, config: Config): boolean {
 }
 
 /**
- * Null if there is one that is new enough. Throws the errors of the agent and of the target, and MALFORMED if the copy is
- * damaged.
+ * Makes a backup; returns null if one exists that is new enough. Throws the errors of the agent and of the target, and MALFORMED if the
+ * copy is damaged.
  */
 export async function makeBackup(request: BackupRequest): Promise<BackupAnswer | null> {
   const { config, network, shard, target, keepCount } = request;

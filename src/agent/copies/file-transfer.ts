@@ -8,7 +8,7 @@ import { withRoom } from "../../runtime/chunks/index.ts";
 import { giveToNode, makeScratchFile, printFile, saveAnswer, saveTo } from "./scratch-file.ts";
 
 export interface FileTaker {
-  /** Has the node free space for this many more bytes. Rejects with DISK_FULL. */
+  /** Makes the node free space for this many more bytes. Rejects with DISK_FULL. */
   makeRoom(sizeBytes: number): Promise<unknown>;
   /** Gives the node the file of this name in its scratch directory. */
   put(incoming: string): Promise<Answer<"POST /v1/files">>;
@@ -37,7 +37,7 @@ export function contentOf(source: string | Uint8Array<ArrayBuffer>): ReadableStr
   return (sizeOfSource(source) === null ? Bun.stdin : Bun.file(source)).stream();
 }
 
-/** Null for standard input. */
+/** Returns the size of the source in bytes; null for standard input. */
 function sizeOfSource(source: string): number | null {
   if (source === "-") return null;
   const found = statOf(source);

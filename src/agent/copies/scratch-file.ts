@@ -65,7 +65,7 @@ function isOnlyRoots(path: string): boolean {
   return path === "/" || isOnlyRoots(dirname(path));
 }
 
-/** Has the node take a file: `write` gets a path for its content, and `take` the name by which the node finds it. */
+/** Hands a file to the node: `write` gets a path for its content, and `take` the name by which the node finds it. */
 export async function giveToNode<T>(
   state: string,
   write: (path: string) => unknown,

@@ -157,7 +157,7 @@ export class Api implements Component {
     const answer = await this.#parts.transport.request(other, method, EMPTY_BYTES, ASK_MS);
     if (answer.length <= ANSWER_SIZE_BYTES_MAX) return answer;
     const found = `found ${formatSizeBytes(answer.length)}, needed at most 4 MiB`;
-    throw new MyceliumError("TOO_LARGE", `Cannot read what ${other} says of itself: ${found}`);
+    throw new MyceliumError("TOO_LARGE", `Cannot read the answer of ${other}: ${found}`);
   }
 
   /** Throws PORT_TAKEN. */
@@ -250,7 +250,7 @@ class Gateways {
     if (name !== MANAGERS_SHARD) return this.ofService(name);
     if (!this.#parts.system.state().shards.has(name)) throw noSuchShard(name);
     const { acts, admission } = this.#parts;
-    // It has addresses for alerts, with passwords, and whoever changes them decides who hears of problems.
+    // This shard has addresses for alerts, with passwords, and whoever changes them decides who hears of problems.
     this.#forOperators ??= this.#open(
       acts.notingWrites(this.#shards.of(name)),
       (token, addressOf) => admission.authorize(token, addressOf, true),

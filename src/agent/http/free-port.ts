@@ -2,7 +2,7 @@
 
 import { MyceliumError, messageOf } from "../../base/index.ts";
 
-/** Throws PORT_TAKEN. */
+/** Returns the port if it can be used, or a free one for 0. Throws PORT_TAKEN. */
 export function freePort(host: string, port: number): number {
   try {
     const listener = Bun.listen({ hostname: host, port, socket: { data: () => undefined } });

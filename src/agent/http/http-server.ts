@@ -95,7 +95,7 @@ export interface HttpHandlers {
     question: Question<N>,
     token?: SqlTokenClaims,
   ) => Promise<Answer<N>>;
-  /** Has a service answer. Null if there is none at this path or, if `path` is null, with the request's host name. */
+  /** Passes a request to a service. Returns null if there is none at this path or, if `path` is null, with the request's host name. */
   readonly serve: (
     request: RelayedRequest,
     path: string | null,

@@ -49,7 +49,7 @@ export class PublicCertificate implements Component {
   #identity = "";
   /** The last order, and why it failed. On the disk, too, so that a node that restarts again and again asks no more often. */
   #last = { atMs: Number.NEGATIVE_INFINITY, failure: "" };
-  /** Since the start. */
+  /** The number of failures since the start. */
   #failures = 0;
   #account: { readonly secret: string; readonly value: AcmeAccount } | null = null;
 

@@ -124,7 +124,7 @@ export async function openSystem(
   };
 }
 
-/** `isBack`: see `OpenGroup`. */
+/** Opens this node's replica of a shard. `OpenGroup` explains `isBack`. */
 export async function openShard(
   group: GroupId,
   parts: ReplicaParts,

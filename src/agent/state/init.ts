@@ -79,7 +79,7 @@ function assertNothingInTheWay(directory: StateDirectory, command: string): void
   directory.discard();
   throw new MyceliumError(
     "STATE_FOREIGN",
-    `Cannot ${command}: ${directory.path} has ${found.join(", ")}, which a node would replace by its own; choose a ` +
+    `Cannot ${command}: ${directory.path} has ${found.join(", ")}, which a node would replace with its own files; choose a ` +
       `directory for it alone, as --state ${directory.file("mycelium")}`,
   );
 }

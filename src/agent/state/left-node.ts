@@ -15,7 +15,7 @@ import { NODE_FILES } from "./node-state.ts";
 
 const PARTIAL = ".partial";
 
-/** After this the directory has no node. `bringBack` undoes it, unless the network would refuse the node's key. */
+/** Moves the node's files aside, so that the directory has no node. `bringBack` undoes it, unless the network would refuse its key. */
 export function setNodeAside(
   config: Config,
   directory: StateDirectory,

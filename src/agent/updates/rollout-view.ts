@@ -29,7 +29,7 @@ export function updateStatus(
   /** Whether this node can verify releases. */
   configured: boolean,
 ): UpdateStatus {
-  const { store, watch } = rollouts;
+  const { records, watch } = rollouts;
   const view = part.view();
   const plan = rollouts.plan();
   const { latest } = watch;
@@ -48,7 +48,7 @@ export function updateStatus(
     available: latest && { version: latest.version, notes: line(latest.notes) },
     checkedAtMs: watch.checkedAtMs,
     checkProblem: watch.problem === null ? null : line(watch.problem),
-    heldBack: latest && holdBack(latest.version, store.running(), plan),
+    heldBack: latest && holdBack(latest.version, records.running(), plan),
     plan: plan === null ? null : planView(plan, network, rollouts),
   };
 }
@@ -128,7 +128,7 @@ export function gaugeUpdates(update: UpdateStatus, view: NodeUpdateView, metrics
 
 function planView(plan: RolloutPlan, network: OwnNetworkView, rollouts: Rollouts): PlanView {
   const decision = rollouts.decision(plan.operation);
-  const reports = rollouts.store.reports();
+  const reports = rollouts.records.reports();
   const { id, kind, version, channel, notes, state, reason, createdAtMs, finalised, nodes } = plan;
   const driver = network.managers ?? network.leader ?? network.self;
   const world = worldOf({ ...network.surroundings(), driver });

@@ -26,7 +26,7 @@ export interface Launch {
 
 /** A node's access to its slots. It only has this if the launcher started it. */
 export interface OwnSlots {
-  readonly store: SlotStore;
+  readonly slotStore: SlotStore;
   /** Throws STATE_MISSING if the launcher is missing. */
   checkLauncher(): void;
   /**
@@ -42,19 +42,19 @@ export interface OwnSlots {
   install(shipped: string, sums: Uint8Array, signature: Uint8Array): Promise<void>;
 }
 
-/** Null for a core that is outside the slots or was started without the launcher. */
+/** Opens the slots. Returns null for a core that is outside the slots or was started without the launcher. */
 export function ownSlots(config: Config, { launcher, environment }: Launch): OwnSlots | null {
   const stateDirectory = realpathSync(config.state);
   const running = slotOf(process.execPath, stateDirectory);
   if (launcher === null || running === null) return null;
   const reserveBytes = config.diskReserveBytes;
-  const store = new SlotDirectory({ stateDirectory, running, reserveBytes });
+  const slotStore = new SlotDirectory({ stateDirectory, running, reserveBytes });
   return {
-    store,
+    slotStore,
     checkLauncher: () => checkExecutable(launcher),
     seeOff: () => {
       // During a trial the launcher's guardian already does this.
-      if (!isOnTrial(store)) return;
+      if (!isOnTrial(slotStore)) return;
       const words = ["--launcher-see-off", String(process.pid), ...ownArguments()];
       spawnSync(launcher, words, { env: environment, stdio: ["ignore", "ignore", "inherit"] });
     },
@@ -65,10 +65,10 @@ export function ownSlots(config: Config, { launcher, environment }: Launch): Own
   };
 }
 
-/** Also true if it cannot be known. */
-function isOnTrial(store: SlotStore): boolean {
+/** Whether the core is on trial; also true if the record cannot be read. */
+function isOnTrial(slotStore: SlotStore): boolean {
   try {
-    return store.read().state === "trial";
+    return slotStore.read().state === "trial";
   } catch (error) {
     if (error instanceof MyceliumError) return true;
     throw error;

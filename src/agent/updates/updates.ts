@@ -61,8 +61,8 @@ export class Updates implements Component {
     // Other nodes can fetch the cores that this one has.
     if (slots !== null) {
       chunks.offer({
-        has: (file) => slots.store.hasCore(file),
-        read: (file, offset, sizeBytes) => slots.store.readCore(file, offset, sizeBytes),
+        has: (file) => slots.slotStore.hasCore(file),
+        read: (file, offset, sizeBytes) => slots.slotStore.readCore(file, offset, sizeBytes),
       });
     }
     this.#part = this.#makePart();
@@ -152,7 +152,7 @@ export class Updates implements Component {
     const { chunks, clock, directory, end, logger, metrics, slots } = this.#parts;
     const view = this.#view;
     return new SlotsNodePart({
-      ...{ arch: ARCH, version: VERSION, source: this.#source, slots: slots?.store ?? null },
+      ...{ arch: ARCH, version: VERSION, source: this.#source, slots: slots?.slotStore ?? null },
       ...{ chunks, clock, logger, metrics },
       originFirst: () => view.leader === view.self,
       health: () => this.#health(),
@@ -170,7 +170,7 @@ export class Updates implements Component {
     const { clock, config, end, logger, metrics, onFatal, random } = this.#parts;
     if (this.#source !== null) {
       this.#launcher = new LauncherUpkeep({
-        ...{ arch: ARCH, version: VERSION, source: this.#source, slots: slots.store },
+        ...{ arch: ARCH, version: VERSION, source: this.#source, slots: slots.slotStore },
         ...{
           clock,
           logger,
@@ -184,7 +184,7 @@ export class Updates implements Component {
     }
     if (this.#part.view().phase !== "trial") return;
     this.#watch = new HealthWatch({
-      ...{ clock, logger, metrics, onFatal, slots: slots.store, before: this.#before() },
+      ...{ clock, logger, metrics, onFatal, slots: slots.slotStore, before: this.#before() },
       intervalMs: config.updateHealthIntervalMs,
       confirmAfterMs: config.updateConfirmAfterMs,
       memoryMaxBytes: config.updateMemoryMaxBytes,

@@ -1,4 +1,4 @@
-/** `mycelium audit`: who had the network do what. The managers keep this log. */
+/** `mycelium audit`: shows who changed what in the network. The managers keep this log. */
 
 import { calledNode } from "../../base/index.ts";
 import type { SqlValue } from "../../domain/sql/index.ts";

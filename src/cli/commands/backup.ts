@@ -110,6 +110,6 @@ async function backUpEach(
   for (const shard of shards) await unlessRefused(backUp(shard), (why) => failed.set(shard, why));
   const [cause] = failed.values();
   if (cause === undefined) return;
-  const message = `All shards are backed up but ${[...failed.keys()].join(", ")}. ${cause.message}`;
+  const message = `All shards are backed up except ${[...failed.keys()].join(", ")}. ${cause.message}`;
   throw new MyceliumError(cause.code, message, { cause });
 }

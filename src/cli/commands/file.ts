@@ -80,7 +80,7 @@ const putCommand = command({
   },
 });
 
-/** Has the network keep a file, "-" for standard input, or these bytes. */
+/** Gives the network a file to keep: a path, "-" for standard input, or these bytes. */
 export async function giveFile(
   client: LocalClient,
   state: string,

@@ -96,7 +96,7 @@ export const deployCommand = command({
     "mycelium service deploy shop --route /buy   the directory's package.json names the module",
     "mycelium service deploy shop --route shop.example.org   all that asks a node by this name",
     "mycelium service deploy web.ts --instances each --memory 128M --set MAIL=me@example.com",
-    "mycelium service deploy clock.ts --together home   one process for all that are deployed so",
+    "mycelium service deploy clock.ts --together home   run it in the shared process home",
   ],
   args: {
     ...SOURCE_ARG,

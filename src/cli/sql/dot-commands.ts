@@ -187,7 +187,7 @@ export async function runCommand(
   }
 }
 
-/** With the leading dot. */
+/** The names of the dot commands, with the leading dot. */
 export const COMMAND_NAMES: readonly string[] = Object.keys(COMMANDS).map((name) => `.${name}`);
 
 function setting(

@@ -31,7 +31,7 @@ const PAGE_LENGTH = 1_048_576;
 const FIRST_PAGE_COUNT = 100;
 const PAGE_COUNT_MAX = 10_000;
 
-/** Rejects with SqlRefusal, or with what the session rejects with. */
+/** Writes the database as SQL. Rejects with SqlRefusal, or with the session's errors. */
 export async function dump(session: SqlSession, write: Write, options: DumpOptions): Promise<void> {
   const { isWhole, sessions } = await session.forLists();
   if (!isWhole) {

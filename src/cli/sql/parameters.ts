@@ -7,7 +7,7 @@ import { literal } from "./value-text.ts";
 
 export const PARAMETER_USAGE = "set NAME VALUE|unset NAME|list|clear";
 
-/** Returns what the command prints. */
+/** Runs `.parameter`, and returns its output. */
 export async function parameterCommand(
   session: SqlSession,
   [action, name, value, ...rest]: readonly string[],

@@ -16,7 +16,7 @@ import { literal } from "./value-text.ts";
 
 export interface ScriptStatement {
   readonly sql: string;
-  /** Where it begins, from 1. */
+  /** The line on which it begins, counted from 1. */
   readonly line: number;
   /** The imported file that it came from; absent for the script itself. */
   readonly file?: string;
@@ -36,7 +36,7 @@ export class StatementFailure extends SqlRefusal {
 type Step = ScriptStatement | InsertGroup;
 
 const BATCH_COUNT_MAX = 1_000;
-/** INSERTs are joined only after so many consecutive ones into a table; short scripts are sent unchanged. */
+/** INSERTs are joined only after this many consecutive ones into a table; short scripts are sent unchanged. */
 const GATHERED_AFTER = 16;
 /**
  * Characters in a batch: of the first one, and the limits within which later ones adapt to the time that the node
@@ -45,7 +45,7 @@ const GATHERED_AFTER = 16;
 const FIRST_LENGTH = 65_536;
 const LENGTH_MIN = 2_048;
 const LENGTH_MAX = 262_144;
-/** A change of the schema counts as so many characters: it takes milliseconds in a schema of thousands of tables. */
+/** A change of the schema counts as this many characters, because it takes milliseconds in a schema of thousands of tables. */
 const SCHEMA_CHANGE_LENGTH = 1_024;
 /** The node stops a request for which others have waited too long (WRITE_TIMEOUT), so slow nodes get smaller batches. */
 const SLOW_MS = 400;

@@ -8,7 +8,7 @@ import { planView, ROLLOUT_ACTIVE } from "./update-view.ts";
 const PEERS_SHOWN_MAX = 20;
 const NAME_LENGTH_MAX = 24;
 
-/** Lines without a line end. */
+/** Formats a status as lines without line ends. */
 export function statusView(status: Status, ink: Paint): string[] {
   return [
     headline(status, ink),

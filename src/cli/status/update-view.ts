@@ -14,7 +14,7 @@ export const ROLLOUT_ACTIVE: ReadonlySet<Plan["state"]> = new Set([
   "paused",
 ] as const);
 
-/** Lines without a line end. */
+/** Formats the state of updates as lines without line ends. */
 export function updateView(update: UpdateStatus, nowMs: number, ink: Paint): string[] {
   const { plan } = update;
   return [

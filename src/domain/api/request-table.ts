@@ -140,7 +140,7 @@ export const actsShape = object({
 });
 export type Act = TypeOf<typeof actsShape>["acts"][number];
 
-/** Numbers grow with time. */
+/** Lines of a log. Later lines have higher numbers. */
 export const logShape = object({
   lines: list(object({ number: integer(), text: text(4_000) }), 1_000),
 });

@@ -84,7 +84,7 @@ export interface Manifest {
 const HEAD = Uint8Array.of(1);
 const DIGEST_SIZE_BYTES = 32;
 const ROW_SIZE_BYTES = DIGEST_SIZE_BYTES + 4;
-/** Enough for a file of 7 GB on average. */
+/** Size limit of a manifest, which on average is enough for a file of 7 GB. */
 export const MANIFEST_SIZE_MAX = 4 * 1_048_576;
 
 /** A SHA-256 in lower-case hexadecimal. */

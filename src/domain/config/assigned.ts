@@ -19,7 +19,7 @@ import { SETTINGS } from "./settings.ts";
 
 export const ASSIGNED_FILE = "network-settings.json";
 
-/** By name. */
+/** The values of settings, by name. */
 export const assignedSettingsShape = record(text(4_096), 100);
 export type AssignedSettings = TypeOf<typeof assignedSettingsShape>;
 
@@ -55,7 +55,7 @@ export function decodeAssigned(content: Uint8Array): Assigned {
   }
 }
 
-/** Equal for equal settings. */
+/** Returns a digest that is equal for equal settings. */
 export function digestOfSettings(settings: AssignedSettings): string {
   return sha256Hex(JSON.stringify(Object.entries(settings).sort(([a], [b]) => (a < b ? -1 : 1))));
 }

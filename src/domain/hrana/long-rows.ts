@@ -39,7 +39,7 @@ export const AS_LINES: RowFrame = {
   tail: "]}\n",
 };
 
-/** All pieces share one buffer: use each before asking for the next. */
+/** Yields rows as pieces of JSON. All pieces share one buffer, so use each before asking for the next. */
 export function* piecesOfRows(rows: PackedRows, frame: RowFrame): Generator<Uint8Array> {
   const { bytes, width, length } = rows;
   const json = new JsonPiece();

@@ -91,7 +91,7 @@ function encodeFloat(value: number): string {
   return value > 0 ? "1e999" : "-1e999";
 }
 
-/** Without padding. */
+/** Encodes bytes as base64 without padding. */
 export function encodeBase64(bytes: Uint8Array): string {
   const padded = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("base64");
   if (padded.endsWith("==")) return padded.slice(0, -2);

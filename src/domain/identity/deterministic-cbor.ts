@@ -1,5 +1,5 @@
 /**
- * Core deterministic CBOR (RFC 8949, 4.2.1) for documents that are signed or hashed: shortest heads, definite
+ * Deterministic CBOR (RFC 8949, 4.2.1) for documents that are signed or hashed: shortest heads, definite
  * lengths, map keys sorted by their encoded bytes. Every implementation, in any language, gets the same bytes.
  */
 

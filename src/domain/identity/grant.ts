@@ -116,7 +116,7 @@ export function decodeGrantStatement(payload: Uint8Array): GrantStatement {
   return statementShape(decodeCbor(payload), "grant");
 }
 
-/** Does not check signatures. */
+/** Encodes and decodes a grant chain. It does not check signatures. */
 export const grantChainCodec = codec(chainShape, "grant", GRANT_CHAIN_SIZE_BYTES_MAX);
 
 /** The sponsors in an encoded chain, the member's own first. Throws MALFORMED. */

@@ -16,7 +16,7 @@
 import { type NodeId, type Random, untilTurnMs } from "../../base/index.ts";
 import { type LivenessMessage, SIGNS_PER_MESSAGE_MAX, type Sign } from "./datagram.ts";
 
-/** Between two probes by one node. Each probe is also a sign of life of the node that sends it. */
+/** The time between two probes by one node. Each probe is also a sign of life of the node that sends it. */
 export const PROBE_EVERY_MS = 200;
 /** A probe that has no answer after this is repeated through others, and counts as failed after as long again. */
 const ANSWER_MS = 250;

@@ -223,7 +223,7 @@ function majorityIndex(
 // weight. So the loss of any minority of nodes neither loses writes nor stops the group. Two voters always get the
 // same weight: if one were a quorum alone, its loss would lose acknowledged writes.
 
-/** All weights are at least 1. None is raised, and none falls below one that was lighter. */
+/** Levels the voters' weights. All results are at least 1; none is raised, and none falls below one that was lighter. */
 export function levelWeights(raw: ReadonlyMap<ReplicaId, number>): Map<ReplicaId, number> {
   for (const [replica, weight] of raw) {
     assert(Number.isSafeInteger(weight) && weight >= 1, `the weight of ${replica} is ${weight}`);

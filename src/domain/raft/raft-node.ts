@@ -82,7 +82,7 @@ const NO_READS: readonly ReadState[] = [];
 const NO_MESSAGES: readonly Message[] = [];
 
 export class RaftNode {
-  /** Only to be read by others. */
+  /** Other code may read this state, but must not change it. */
   readonly state: Readonly<RaftState>;
   readonly #raft: RaftState;
   /** Entries that were handed out and not reported as applied yet, oldest first. */

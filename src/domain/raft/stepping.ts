@@ -14,7 +14,7 @@ import type { Message } from "./message.ts";
 import { noticeRoused } from "./quiet.ts";
 import { type RaftState, TERM_RISE_MAX } from "./raft-state.ts";
 
-/** Throws MALFORMED on what only a broken or hostile peer sends. */
+/** Handles a message. Throws MALFORMED for one that only a broken or hostile peer would send. */
 export function stepMessage(raft: RaftState, message: Message): void {
   if (message.to !== raft.id) return;
   if (message.from === raft.id) raft.refuse(message, "it claims to come from this replica");

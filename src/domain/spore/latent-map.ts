@@ -33,7 +33,7 @@ export class LatentMap {
     return this.#entries.get(node) ?? null;
   }
 
-  /** By node id. */
+  /** Returns the entries, sorted by node id. */
   entries(): readonly LatentEntry[] {
     return [...this.#entries.values()].sort((a, b) =>
       a.signed.record.node < b.signed.record.node ? -1 : 1,

@@ -67,7 +67,7 @@ const REFUSED: ReadonlyMap<number, string> = new Map([
   [25, "DETACH is not available: a network has one database"],
 ]);
 
-/** Null if the action is allowed. */
+/** Returns the reason why an action is refused; null if it is allowed. */
 export function authorize(action: AuthorizerAction, context: AuthorizerContext): Verdict {
   const { code, arg1, arg2 } = action;
   if (ALWAYS_ALLOWED.has(code) || keepsChange(action, context)) return null;
@@ -155,7 +155,7 @@ function writeVerdict(action: AuthorizerAction, context: AuthorizerContext): Ver
   return null;
 }
 
-/** `arg1` is the table's name. */
+/** Whether the action writes rows. Its `arg1` is then the table's name. */
 export function isRowWrite({ code }: AuthorizerAction): boolean {
   return ROW_WRITES.has(code);
 }

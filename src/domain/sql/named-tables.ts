@@ -42,7 +42,7 @@ const PREFIXES: ReadonlySet<string> = new Set([";", "explain", "query", "plan"])
 /** Stands for each number and parameter. */
 const VALUE = "?";
 const QUOTES = "'\"`[";
-/** Common table expressions are looked for in so many parentheses around a name. */
+/** Common table expressions are looked for in this many levels of parentheses around a name. */
 const DEPTH_MAX = 100;
 
 /** Tokens that are read at once: a long text has a million. */

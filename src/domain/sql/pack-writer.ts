@@ -188,7 +188,7 @@ export class PackWriter {
       this.#size += 5;
       return;
     }
-    assert(BigInt.asIntN(64, value) === value, "cannot pack what is no 64-bit integer", value);
+    assert(BigInt.asIntN(64, value) === value, "cannot pack an integer beyond 64 bits", value);
     this.#buffer[this.#size] = VALUE_INTEGER;
     this.#numbers().setBigInt64(this.#size + 1, value, true);
     this.#size += 9;

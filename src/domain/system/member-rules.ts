@@ -299,8 +299,8 @@ function withoutOldest(revoked: SystemState["revoked"]): SystemState["revoked"] 
 // Changes of the state when members are gone for good.
 
 /**
- * If no validator of tier 0 is left, all those of the next tier take its place. Otherwise a network whose first
- * machine was replaced could never admit voters again.
+ * Moves the validators of the next tier up if none of tier 0 is left. Otherwise a network whose first machine was replaced could never
+ * admit voters again.
  */
 export function withHeirs(state: SystemState): SystemState {
   const validators = [...state.members.values()].filter(({ id }) => validatorIn(state, id));

@@ -70,7 +70,7 @@ export type RecoveryStep =
 
 /** How long to wait until the leader of the others is linked. */
 const LEADER_WAIT_MS = 5_000;
-/** More than a restart or replugging a cable takes. */
+/** Recovery is allowed after this long without a quorum, which is longer than a restart or replugging a cable takes. */
 export const RECOVERABLE_AFTER_MS = 60_000;
 
 export function recoveryStep(input: RecoveryInput): RecoveryStep {

@@ -20,7 +20,7 @@ export interface Asked<S> {
   readonly timeMs: number;
 }
 
-/** A command that takes a validator. */
+/** A command that only a validator may send. */
 export interface ValidatorAsked<S> extends Asked<S> {
   readonly by: MemberRecord;
 }

@@ -1,4 +1,4 @@
-/** Rules for what members do: who is promoted or demoted, and whose work others do for a while. */
+/** Rules for the roles of members: promotion, demotion, and draining, in which others do a node's work for a while. */
 
 import { equalBytes } from "../../base/index.ts";
 import {

@@ -61,7 +61,8 @@ function originOf({ author, said: { madeWith }, timeMs }: Asked<Said<"invite" | 
 
 function addToken(state: SystemState, id: string, token: TokenRecord, timeMs: number): Verdict {
   if (state.tokens.has(id)) return refused("BAD_ARGUMENT", "there is a token with this id already");
-  if (isOrphan(state, token)) return refused("UNAUTHORIZED", "the token that asks was revoked");
+  if (isOrphan(state, token))
+    return refused("UNAUTHORIZED", "the token of this request was revoked");
   const kept = new Map([...state.tokens].filter(([, one]) => isKept(state, one, timeMs)));
   const own = [...kept].filter(([, { sponsor }]) => sponsor === token.sponsor);
   const isOver = ({ expiresAtMs }: TokenRecord) => expiresAtMs !== null && expiresAtMs <= timeMs;

@@ -23,7 +23,7 @@ export interface DecisionBound {
 
 /** With fewer voters no liar can be tolerated, whatever the weights. */
 const DECIDERS_FOR_LIARS = 4;
-/** If there are more members, the heaviest vote. */
+/** Limit for participants. If there are more members, those with the highest weights vote. */
 export const PARTICIPANTS_MAX = 255;
 
 /**
@@ -95,7 +95,7 @@ function isFair(weights: readonly number[]): boolean {
 /** A member that may vote. */
 export interface Decider {
   readonly node: NodeId;
-  /** Before levelling. */
+  /** The member's weight before levelling. */
   readonly weight: number;
   readonly joinedAtMs: number;
 }
@@ -137,7 +137,7 @@ export const TIER_BASE_WEIGHT: Readonly<Record<TrustTier, number>> = { 0: 4, 1: 
 /** Largest factor that an operator can set (VALIDATOR_WEIGHT). */
 export const VALIDATOR_WEIGHT_MAX = 100;
 
-/** An integer from 1 on. */
+/** Returns a member's vote weight, an integer of at least 1. */
 export function voteWeight(tier: TrustTier, validatorWeight: number): number {
   const fits =
     Number.isInteger(validatorWeight) &&

@@ -18,11 +18,11 @@ import {
 import type { TargetFile } from "./tuf-document.ts";
 import { tufReasonOf, tufRefusal } from "./tuf-refusal.ts";
 
-/** In bytes. A channel file has a version and a line for people. */
+/** Size limit of a channel file, in bytes. It has a version and a line for people. */
 export const CHANNEL_FILE_SIZE_MAX = 16_384;
 const NOTES_LENGTH_MAX = 200;
 
-/** Also safe in a path. */
+/** The shape of a version. Such a text is also safe in a path. */
 const version = matching(/^[0-9][0-9A-Za-z.+-]*$/, 32, "a version");
 const custom = object({
   version,

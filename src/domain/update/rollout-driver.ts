@@ -1,6 +1,6 @@
 /**
  * Drives rollouts: says what has to be done next, from what one node knows. The managers ask a node for these facts and tell it
- * the next task (`src/management/updates.ts`); without managers the core does the same (`src/runtime/update/rollout-loop.ts`).
+ * the next task (`src/management/updates.ts`); without managers the agent does the same (`src/runtime/update/rollout-loop.ts`).
  */
 
 import type { NodeId } from "../../base/index.ts";

@@ -105,7 +105,7 @@ const planFields = {
   ...courseFields,
   createdAtMs: timeShape,
 };
-/** Without its certificate, which only nodes need. */
+/** A plan without its certificate, which only nodes need. */
 export const barePlanShape = object(planFields);
 const planShape = object({
   ...planFields,

@@ -18,7 +18,7 @@ function run(seed: number, behaviour: Behaviour): RolloutSimulation {
 }
 
 function facts(world: RolloutSimulation) {
-  const { state, reason } = world.store.plan;
+  const { state, reason } = world.records.plan;
   const switched = world.machines.filter(({ switches }) => switches > 0).length;
   return { state, reason, switched, broken: world.broken };
 }

@@ -16,7 +16,7 @@ export interface WaveWorld {
   readonly away: ReadonlySet<NodeId>;
 }
 
-/** A wave has at most one in so many nodes. */
+/** A wave has at most one in this many nodes. */
 const WAVE_SHARE = 4;
 const WAVE_SIZE_MAX = 16;
 

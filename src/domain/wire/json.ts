@@ -10,7 +10,7 @@ import { freeBytes, fromUtf8, MyceliumError, Utf8Text, utf8 } from "../../base/i
 /** Texts up to this length are harmless, whatever they contain. */
 export const SMALL_JSON_LENGTH = 65_536;
 const DEPTH_MAX = 64;
-/** No message has an object with so many fields. */
+/** Limit for the fields of an object. No valid message has this many. */
 const FIELD_COUNT_MAX = 64;
 /** Limit for the text and all parsed values. */
 const WEIGHT_BYTES_MAX = 48 << 20;

@@ -7,7 +7,7 @@
 import { MyceliumError } from "../../base/index.ts";
 import { type CborValue, decodeCbor, encodeCbor } from "./cbor.ts";
 
-/** In the words of JSON Schema 2020-12. */
+/** A schema in the vocabulary of JSON Schema 2020-12. */
 export type JsonSchema = Readonly<Record<string, unknown>>;
 
 /** Returns the value as `T` or throws MALFORMED naming `path`. */

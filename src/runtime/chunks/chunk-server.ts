@@ -102,7 +102,7 @@ export class ChunkServer {
     return this.#parts.get(file)?.part.read(offset, sizeBytes) ?? null;
   }
 
-  /** Also for unfinished files. */
+  /** Serves a file's manifest, also if the file is unfinished. */
   async #manifest({ file, offset }: Range): Promise<Uint8Array | null> {
     for (const shelf of this.shelves) {
       const found = await shelf.readManifest?.(file, offset);

@@ -46,7 +46,7 @@ export const PROPOSAL_BYTES_MAX = 8 * 1_048_576;
 /** Number of quick checks; after that one per tick is enough, because the state machine is slow. */
 const READY_POLLS_MAX = 500;
 
-/** A leader that is not ready after so many election timeouts hands over. */
+/** A leader that is not ready after this many election timeouts hands over. */
 const UNREADY_ELECTIONS_MAX = 8;
 
 /** A node is shunned for this many election timeouts. The time is limited, because maybe only its log can win. */

@@ -45,7 +45,7 @@ export class TickTimer {
     return Math.min(LATE_TICKS_MAX, ticks);
   }
 
-  /** Plans a call of `due` within so many ticks. */
+  /** Plans a call of `due` within this many ticks. */
   plan(ticks: number): void {
     if (ticks === Number.POSITIVE_INFINITY) return;
     const dueAtMs = this.#countedMs + (this.#wasLate ? 1 : ticks) * this.#tickMs;

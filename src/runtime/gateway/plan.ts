@@ -215,7 +215,7 @@ function rebase(condition: Condition, from: number, outcomes: readonly StepOutco
 /** Which it calls of changes(), last_insert_rowid() and total_changes(): the last of them in this order. */
 type Count = "changes" | "rowid" | "total";
 
-/** With the connection state that the statement reads and changes; see `ConnectionMemory`. */
+/** A statement's kind, with the connection state that it reads and changes; see `ConnectionMemory`. */
 export type JudgedStatement = StatementKind & {
   readonly counts?: Count;
   /** The part of that state that the statement sets. */

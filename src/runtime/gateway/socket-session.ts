@@ -221,7 +221,7 @@ export class SocketSession {
     if (stream instanceof Refusal) throw stream;
   }
 
-  /** Also if the token does not hold any more. */
+  /** Closes a stream, even if the token is no longer valid. */
   #closeStream(requestId: number, id: number): void {
     const open = this.#streamOf(id);
     this.#streams.delete(id);

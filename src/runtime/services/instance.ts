@@ -37,7 +37,7 @@ const RETRY_MIN_MS = 250;
 const RETRY_MAX_MS = 30_000;
 /** A replaced process has this long to finish its answers. */
 const RETIRE_MS = 30_000;
-/** A process that ran so long is not counted as a failed start when it ends. */
+/** A process that ran this long is not counted as a failed start when it ends. */
 const STEADY_MS = 60_000;
 const REASON_LENGTH_MAX = 1_000;
 /** Last lines of output that are kept. */
@@ -118,7 +118,7 @@ export class Instance {
     return this.#lines.filter((line) => line.number > number);
   }
 
-  /** Null stops it. */
+  /** Sets the version that should run; null stops the service. */
   want(version: Version | null): void {
     if (isSame(version, this.#wanted)) return;
     this.#wanted = version;

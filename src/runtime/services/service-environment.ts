@@ -1,6 +1,6 @@
 /**
- * Answers what services ask their node (`adapters/services/environment.ts`): SQL in databases of their own, who else runs,
- * and messages to those.
+ * Answers the requests of services to their node (`adapters/services/environment.ts`): SQL in their own databases, the list of other
+ * instances, and messages to those.
  */
 
 import { errorCodeOf, MyceliumError, readAtMost, unlessRefused } from "../../base/index.ts";

@@ -348,7 +348,7 @@ export class Services implements Component {
     return (this.#met.has(node) ? AWAY_MS : SETTLE_MS) - this.#parts.links.unseenMs(node);
   }
 
-  /** Until the next node is replaced. */
+  /** Returns the time until the next node is replaced. */
   #untilReplacedMs(): number {
     const unlinked = this.#parts.membership
       .members()

@@ -9,8 +9,8 @@ import type { ShardContext } from "./shard-context.ts";
 /** No wait after smaller batches: it would save little and slow down single clients. */
 const LAST_COUNT_MIN = 3;
 
-/** The entry point of this node's own clients. */
-export interface Gateway {
+/** The requests of this node's own clients that are not in the queue yet. */
+export interface LocalRequests {
   /** Submits the requests that wait there. */
   readonly gather: () => void;
   readonly waitingCount: () => number;

@@ -1,5 +1,5 @@
 /**
- * Sends this gateway's requests to the leader, on this node or another. Requests are collected into bundles while
+ * Sends the requests of this node's clients to the leader, on this node or another. Requests are collected into bundles while
  * earlier bundles are on their way, so that one message serves many requests.
  */
 

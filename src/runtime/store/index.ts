@@ -12,4 +12,4 @@ export type { StoreStatus } from "./shard-context.ts";
 export {
   ReadTransaction,
   transactionClosed,
-} from "./transactions/gateway-transaction.ts";
+} from "./transactions/interactive-transaction.ts";

@@ -18,7 +18,7 @@ import {
 } from "../../domain/replication/index.ts";
 import { type ProgramResult, TransactionRecord } from "../../domain/sql/index.ts";
 import type { BatchOutcome } from "../../ports/index.ts";
-import { BatchGathering, type Gateway } from "./batch-gathering.ts";
+import { BatchGathering, type LocalRequests } from "./batch-gathering.ts";
 import { DISK_PROBLEM, diskFull, type ShardContext } from "./shard-context.ts";
 import { type Hold, unlessOthersWait } from "./transactions/long-work.ts";
 import { type Turn, type TurnLine, wasStopped } from "./transactions/turn-line.ts";
@@ -38,13 +38,13 @@ export class LeaderBatches {
   /** The queue of writes that take too long for a batch. */
   readonly #line: TurnLine;
   readonly gathering: BatchGathering;
-  readonly #gateway: () => Gateway;
+  readonly #localRequests: () => LocalRequests;
 
-  constructor(context: ShardContext, line: TurnLine, gateway: () => Gateway) {
+  constructor(context: ShardContext, line: TurnLine, localRequests: () => LocalRequests) {
     this.#context = context;
     this.#line = line;
     this.gathering = new BatchGathering(context);
-    this.#gateway = gateway;
+    this.#localRequests = localRequests;
   }
 
   get queuedCount(): number {
@@ -53,7 +53,7 @@ export class LeaderBatches {
 
   /** Number of waiting writes that are not in a batch yet. */
   get waitingCount(): number {
-    return this.queuedCount + this.#gateway().waitingCount();
+    return this.queuedCount + this.#localRequests().waitingCount();
   }
 
   /** Queues the requests of a bundle. Throws OVERLOADED if the queue is full. */
@@ -86,7 +86,7 @@ export class LeaderBatches {
 
   /** Notes that all waiting writes were delayed by this work. */
   heldUp(work: LongWork): void {
-    this.#gateway().gather();
+    this.#localRequests().gather();
     this.#queue.heldUpBy(work);
   }
 

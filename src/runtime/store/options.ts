@@ -16,9 +16,9 @@ export const SHARD_LIMITS = {
   bundleBytesMax: 1 << 20,
   /** Size limit of a request, which must fit into one message to the leader. */
   requestBytesMax: 6_400_000,
-  /** Unanswered bundles from a gateway to a leader. */
+  /** Unanswered bundles from a client's node to a leader. */
   forwardsMax: 2,
-  /** How long a gateway retries a write. */
+  /** How long the client's node retries a write. */
   retryMs: 10_000,
   /** Without a leader it gives up if no quorum was linked for this long. */
   cutOffMs: 2_000,
@@ -39,7 +39,7 @@ export const SHARD_LIMITS = {
   /** How many may wait for a turn. */
   interactiveWaitingMax: 256,
   /**
-   * Memory for repeating an interactive transaction, for one and for all on a gateway. A larger one gets only one
+   * Memory for repeating an interactive transaction, for one and for all on a node. A larger one gets only one
    * turn.
    */
   interactiveBytesMax: 4 << 20,

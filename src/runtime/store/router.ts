@@ -47,7 +47,7 @@ import {
   RemoteLane,
   type TransactionLane,
   WriteTransaction,
-} from "./transactions/gateway-transaction.ts";
+} from "./transactions/interactive-transaction.ts";
 
 /** How long a local read may wait for the last write that this leader has acknowledged. */
 const OWN_WRITES_MS = 50;

@@ -32,7 +32,7 @@ import type {
   StateMachine,
 } from "../../ports/index.ts";
 import { Applier } from "./applier.ts";
-import type { Gateway } from "./batch-gathering.ts";
+import type { LocalRequests } from "./batch-gathering.ts";
 import { LeaderBatches, notLeader } from "./leader-batches.ts";
 import type { ShardOptions } from "./options.ts";
 import {
@@ -66,7 +66,7 @@ export class ShardLoop implements StateMachine {
   readonly #fileCheck: FileCheck;
   readonly #times = new PinnedTimes();
   readonly #leadershipWaiters = new Set<() => void>();
-  #gateway: Gateway = { gather: () => {}, waitingCount: () => 0 };
+  #localRequests: LocalRequests = { gather: () => {}, waitingCount: () => 0 };
   #pumping = false;
   #isWoken = false;
   #running: Promise<void> = Promise.resolve();
@@ -87,7 +87,7 @@ export class ShardLoop implements StateMachine {
     });
     this.interactive = new InteractiveHost(this.context, this.#line, writesWait);
     this.#replacements = new Replacements(this.context, (wake) => this.onLeadership(wake));
-    this.#batches = new LeaderBatches(this.context, this.#line, () => this.#gateway);
+    this.#batches = new LeaderBatches(this.context, this.#line, () => this.#localRequests);
     this.#fetcher = new SnapshotFetcher(options);
     this.#applier = new Applier(this.context, {
       onForeign: () => this.#endOpen(),
@@ -119,7 +119,7 @@ export class ShardLoop implements StateMachine {
     this.context.leadership = leadership;
     if (led && !this.context.leads(term)) this.#loseLeadership();
     for (const wake of [...this.#leadershipWaiters]) wake();
-    this.#gateway.gather();
+    this.#localRequests.gather();
     this.#pump();
   }
 
@@ -164,14 +164,14 @@ export class ShardLoop implements StateMachine {
   }
 
   /**
-   * Registers this node's gateway. It is asked for waiting requests before each batch and at each change of
+   * Registers this node's forwarder. It is asked for waiting requests before each batch and at each change of
    * leadership.
    */
-  serve(gateway: Gateway): void {
-    this.#gateway = gateway;
+  serve(localRequests: LocalRequests): void {
+    this.#localRequests = localRequests;
   }
 
-  /** Whether this node's gateway should hold its requests until it is asked, to make larger bundles. */
+  /** Whether this node's forwarder should hold its requests until it is asked, to make larger bundles. */
   holdsBack(): boolean {
     this.#batches.gathering.arrived(this.#batches.waitingCount);
     if (this.busy) {
@@ -338,7 +338,7 @@ export class ShardLoop implements StateMachine {
 
   /** Writes as a leader: first transactions and long writes whose turn it is, then a batch. */
   async #write(): Promise<boolean> {
-    this.#gateway.gather();
+    this.#localRequests.gather();
     const turn = this.#line.take();
     if (turn !== null) await turn.run();
     else if (this.#replacements.isWaiting) await this.#replacements.run();
@@ -352,7 +352,7 @@ export class ShardLoop implements StateMachine {
   }
 
   #refuseAll(error: MyceliumError): void {
-    this.#gateway.gather();
+    this.#localRequests.gather();
     this.#batches.refuseAll(error);
     this.interactive.endCurrent();
     this.#line.refuseAll(error);

@@ -7,7 +7,7 @@ import type { MyceliumError, NodeId } from "../../base/index.ts";
 import type { ProgramResult } from "../../domain/sql/index.ts";
 import type { LongWork } from "./transactions/writer-time.ts";
 
-/** Requests that a gateway has sent together. */
+/** Requests that one node has sent together. */
 export interface Bundle {
   readonly payload: Uint8Array;
   readonly requestCount: number;
@@ -42,7 +42,7 @@ class Line {
 }
 
 export class WriteQueue {
-  /** Those that wait, the one first whose turn is next. */
+  /** The queue of each node with waiting requests. The node whose turn is next comes first. */
   readonly #lines = new Map<NodeId, Line>();
   #hadLarge = false;
   #count = 0;

@@ -65,7 +65,7 @@ export interface SystemOptions extends ReplicaHost {
   readonly files: StateFiles;
   /** The validators that this node asks for a state that it lacks; see `witnessesAmong`. */
   readonly witnesses: () => readonly Witness[];
-  /** The state is saved after every so many log entries; must be the same on all nodes. Default 256. */
+  /** The number of log entries between two saves of the state; must be the same on all nodes. Default 256. */
   readonly saveEvery?: number;
 }
 

@@ -170,7 +170,8 @@ export class System {
   #countAsk(from: NodeId, command: SignedPart): void {
     if (!this.#asks.admits(from, this.#clock.monotonicMs())) throw tooOften(from);
     if (command.payload.length <= SMALL_SIZE_BYTES && authorOf(command) === from) return;
-    const message = "Cannot pass this command on: needed a small one of the node that asks";
+    const message =
+      "Cannot pass this command on: it must be small, and come from the node that asks";
     throw new MyceliumError("FORBIDDEN", message);
   }
 
@@ -253,7 +254,7 @@ export class ReplicatedSystem implements SystemService {
         if (!(error instanceof MyceliumError) || error.details["isRule"] === true) throw error;
         if (error.code !== "NO_QUORUM" && !isRetried(error.code)) throw error;
         isUncertain ||= mayHaveRun(error);
-        // That there is no leader now says less than why the last one did not do it.
+        // The reason why the last leader did not do it is more useful than the news that there is no leader now.
         if (last === null || error.code !== "NOT_LEADER") last = error;
       }
       await this.#search.mayHaveChanged();

@@ -128,7 +128,7 @@ test("nothing is fetched with the sums of another version, nor for a file that i
   sums = SUMS;
   const wrong = upkeep({ ...OURS, coreSha256: "d".repeat(64) });
   world.scheduler.runUntil(HOUR_MS);
-  expect(wrong.problem()).toContain("does not end as a shipped file");
+  expect(wrong.problem()).toContain("lacks the trailer");
   expect(installs).toEqual([]);
 });
 

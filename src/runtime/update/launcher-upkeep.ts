@@ -142,7 +142,7 @@ export class LauncherUpkeep {
     if (trailer?.coreSha256 === coreSha256) return trailer;
     throw new MyceliumError(
       "UPDATE_REFUSED",
-      `Cannot look at the launcher of version ${version}: ${shipped} does not end as a shipped file of it does`,
+      `Cannot check the launcher of version ${version}: ${shipped} lacks the trailer of that version`,
     );
   }
 }

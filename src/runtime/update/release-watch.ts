@@ -15,7 +15,7 @@ import {
 import type { Release } from "../../domain/update/index.ts";
 import type { ReleaseFile, ReleaseSource } from "../../ports/index.ts";
 import type { RolloutOptions } from "./options.ts";
-import type { RolloutStore } from "./rollout-store.ts";
+import type { RolloutRecords } from "./rollout-records.ts";
 
 /** Delay of the first check after a start. */
 const FIRST_CHECK_MS = 5_000;
@@ -25,7 +25,7 @@ const WANTED_MAX_MS = 300_000;
 
 export class ReleaseWatch {
   readonly #options: RolloutOptions;
-  readonly #store: RolloutStore;
+  readonly #records: RolloutRecords;
   /** Called after each successful check. */
   readonly #onChange: () => void;
   readonly #rounds: Rounds;
@@ -42,9 +42,9 @@ export class ReleaseWatch {
   /** Why the last check failed. */
   problem: string | null = null;
 
-  constructor(options: RolloutOptions, store: RolloutStore, onChange: () => void) {
+  constructor(options: RolloutOptions, records: RolloutRecords, onChange: () => void) {
     this.#options = options;
-    this.#store = store;
+    this.#records = records;
     this.#onChange = onChange;
     this.#rounds = new Rounds(options, () => this.#checkQuietly());
   }
@@ -82,7 +82,7 @@ export class ReleaseWatch {
   channelVersion(asked?: string): string | null {
     const version = this.latest?.version ?? null;
     const isOutdated =
-      version !== null && this.#store.running().some((one) => this.#isNews(one, version));
+      version !== null && this.#records.running().some((one) => this.#isNews(one, version));
     if (isOutdated || (asked !== undefined && asked !== version)) this.#lookAgain();
     return isOutdated ? null : version;
   }
@@ -127,7 +127,7 @@ export class ReleaseWatch {
     if (source === null) throw notConfigured();
     metrics.count("mycelium_update_checks_total");
     try {
-      const running = this.#store.running();
+      const running = this.#records.running();
       const release = await source.refresh(nowMs());
       this.#ranThen = running;
       const isNew = release?.digest !== this.latest?.digest;
@@ -151,9 +151,9 @@ export class ReleaseWatch {
     if (!view.isValidator) return;
     const files = await this.#filesOf(release, source);
     const isSame = ({ content, path }: ReleaseFile) =>
-      equalBytes(content, this.#store.file(path) ?? EMPTY_BYTES);
+      equalBytes(content, this.#records.file(path) ?? EMPTY_BYTES);
     if (files.every(isSame)) return;
-    await unlessRefused(this.#store.putFiles(files), ({ message }) =>
+    await unlessRefused(this.#records.putFiles(files), ({ message }) =>
       logger.warn("the release's signed files were not stored, will retry", { reason: message }),
     );
   }

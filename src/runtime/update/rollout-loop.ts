@@ -1,6 +1,6 @@
 /**
  * This node's part in a rollout. Each round reads the plan, verifies it, reports this node's progress, and does what the plan
- * asks. Staging and the switch continue beside the rounds. If no managers drive the rollout, a validator's core does it here.
+ * asks. Staging and the switch continue beside the rounds. If no managers drive the rollout, a validator's agent does it here.
  *
  * Before a switch, this node claims it on exactly the plan that allows it. It does not switch if it sees itself that a
  * group would lose its quorum.
@@ -33,10 +33,10 @@ import {
 import type { RolloutOptions } from "./options.ts";
 import type { ReleaseWatch } from "./release-watch.ts";
 import type { RolloutPlanner } from "./rollout-planner.ts";
-import type { RolloutRows, RolloutStore } from "./rollout-store.ts";
+import type { RolloutRecords, RolloutRows } from "./rollout-records.ts";
 
 export interface RolloutParts extends RolloutOptions {
-  readonly store: RolloutStore;
+  readonly records: RolloutRecords;
   readonly watch: ReleaseWatch;
 }
 
@@ -93,12 +93,12 @@ export class RolloutLoop {
 
   /** Resolves with the pause until the next round. */
   async #round(): Promise<number | null> {
-    const { store } = this.#parts;
+    const { records } = this.#parts;
     if (this.#planner !== null) await this.#drive(this.#planner);
-    const rows = store.read();
+    const rows = records.read();
     if (rows !== null && this.#busy !== "switching") await this.#take(rows);
     this.#onRound();
-    const plan = store.read()?.plan;
+    const plan = records.read()?.plan;
     if (plan === undefined || (hasEnded(plan) && this.#isThrough(plan))) return null;
     const isWaiting = plan.reason !== "" || WAITS.has(plan.state);
     return isWaiting && this.#busy === null ? ASK_MS : ROUND_MS;
@@ -112,8 +112,8 @@ export class RolloutLoop {
   }
 
   async #drive(planner: RolloutPlanner): Promise<void> {
-    const { clock, store, view, watch } = this.#parts;
-    const plan = store.read()?.plan;
+    const { clock, records, view, watch } = this.#parts;
+    const plan = records.read()?.plan;
     if (view.leads && plan !== undefined && !hasEnded(plan)) watch.keepVersion(plan.version);
     if (view.managers === null ? !view.leads : view.managers !== this.#self) return;
     const nowMs = clock.monotonicMs();
@@ -170,9 +170,9 @@ export class RolloutLoop {
     return { node, arch, view: part.view(), attempted, windowOpen: isWindowOpen() };
   }
 
-  /** Sends the report unless the store has it. So a report whose answer was lost is sent again if it is missing. */
+  /** Sends the report unless it is recorded. So a report whose answer was lost is sent again if it is missing. */
   async #report(rows: RolloutRows, report: NodeReport): Promise<void> {
-    const { clock, store } = this.#parts;
+    const { clock, records } = this.#parts;
     const before = rows.reports.get(this.#self);
     if (before !== undefined && equalBytes(reportCodec.encode(before), reportCodec.encode(report)))
       return;
@@ -180,7 +180,7 @@ export class RolloutLoop {
     const isProgress = before?.plan === report.plan && before.phase === report.phase;
     if (isProgress && before.reason === report.reason && nowMs < this.#progressAfterMs) return;
     this.#progressAfterMs = nowMs + PROGRESS_MS;
-    await store.report(report);
+    await records.report(report);
   }
 
   #stage(release: Release): void {
@@ -193,12 +193,12 @@ export class RolloutLoop {
   }
 
   async #switch(rows: RolloutRows, report: NodeReport, release: Release | null): Promise<void> {
-    const { directory, logger, part, store, view } = this.#parts;
+    const { directory, logger, part, records, view } = this.#parts;
     if (this.#busy !== null || !view.canBeSpared()) return;
     // After a restart of this process the core is still there, but `switchOver` needs to be told that it is the one.
     if (release !== null) await part.stage(release);
     const draining: NodeReport = { ...report, phase: "draining", reason: "" };
-    const claimed = await store.claim(draining, rows);
+    const claimed = await records.claim(draining, rows);
     if (!claimed) {
       this.wake();
       return;

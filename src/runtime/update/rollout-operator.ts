@@ -52,7 +52,7 @@ export class RolloutOperator {
 
   /** Proposes a rollout of a version; null for the channel's current one. Succeeds if it is proposed already. */
   async plan(version: string | null): Promise<void> {
-    const { planner, store, wake, watch } = this.#parts;
+    const { planner, records, wake, watch } = this.#parts;
     const latest = watch.latest ?? (await watch.check());
     if (version !== null && (await watch.release(version)) === null) await watch.check();
     const release = version === null ? latest : await watch.release(version);
@@ -65,7 +65,7 @@ export class RolloutOperator {
       );
     }
     const refusal = await unraced(async () => {
-      const current = (await store.readLatest())?.plan ?? null;
+      const current = (await records.readLatest())?.plan ?? null;
       return planner.propose(release, current, true);
     });
     if (refusal !== null) throw refused("plan", refusal);
@@ -74,8 +74,8 @@ export class RolloutOperator {
 
   /** Lets this node vote for the version of the proposed rollout. */
   async approve(version: string): Promise<void> {
-    const { store, voter, wake } = this.#parts;
-    const rows = await store.readLatest();
+    const { records, voter, wake } = this.#parts;
+    const rows = await records.readLatest();
     if (rows === null || rows.plan.version !== version) {
       const found = rows === null ? "there is none" : `the latest is of ${rows.plan.version}`;
       throw refused("approve", `no rollout of ${version} is proposed: ${found}`);
@@ -89,13 +89,13 @@ export class RolloutOperator {
 
   /** Changes the current rollout. */
   async command(command: RolloutCommand): Promise<void> {
-    const { store, wake } = this.#parts;
+    const { records, wake } = this.#parts;
     await unraced(async () => {
-      const rows = await store.readLatest();
+      const rows = await records.readLatest();
       if (rows === null) throw refused(command, "there is no rollout");
       const verdict = commandRollout(rows.plan, command);
       if (!verdict.ok) throw refused(command, verdict.reason);
-      if (!(await store.replace(verdict.plan, rows))) throw planRaced();
+      if (!(await records.replace(verdict.plan, rows))) throw planRaced();
     });
     wake();
   }
@@ -110,8 +110,8 @@ export class RolloutOperator {
   }
 
   async #rollback(version: string, only: readonly NodeId[] | null): Promise<void> {
-    const { clock, decisions, store, voter } = this.#parts;
-    const rows = await store.readLatest();
+    const { clock, decisions, records, voter } = this.#parts;
+    const rows = await records.readLatest();
     if (rows === null) throw refused("roll back", "there was no rollout yet");
     const reports = [...rows.reports.values()];
     const concerned = reports.filter(({ node }) => only === null || only.includes(node));
@@ -126,7 +126,7 @@ export class RolloutOperator {
     const operation = await decisions.open("rollback", version, DECISION_TIMES);
     const back = { version, channel: rows.plan.channel, cores, only: nodes };
     const plan = rollbackPlan(back, { operation, nowMs: clock.wallMs() });
-    if (!(await store.create(plan, rows.plan))) throw planRaced();
+    if (!(await records.create(plan, rows.plan))) throw planRaced();
   }
 }
 

@@ -33,8 +33,8 @@ export class RolloutPlanner {
   }
 
   async facts(): Promise<RolloutFacts> {
-    const { store, view, watch } = this.#parts;
-    const rows = store.read();
+    const { records, view, watch } = this.#parts;
+    const rows = records.read();
     const isOpen = rows !== null && !hasEnded(rows.plan);
     return {
       ...view.surroundings(),
@@ -43,8 +43,8 @@ export class RolloutPlanner {
         revision: rows.revision,
         verdict: this.#verdict(rows.plan),
       },
-      reports: [...store.reports().values()],
-      running: store.running(),
+      reports: [...records.reports().values()],
+      running: records.running(),
       channel: isOpen ? null : watch.channelVersion(),
       known: isOpen ? [] : await watch.versions(),
     };
@@ -52,24 +52,24 @@ export class RolloutPlanner {
 
   /** Does what the driver wants. False if that is not possible, for example because another driver was faster. */
   async carryOut({ propose, step }: RolloutTask): Promise<boolean> {
-    const { logger, store, watch } = this.#parts;
+    const { logger, records, watch } = this.#parts;
     if (step !== null) return this.#advance(step);
     const release = propose === null ? null : await watch.release(propose);
     if (release === null) return false;
-    const refusal = await this.propose(release, store.read()?.plan ?? null, false);
+    const refusal = await this.propose(release, records.read()?.plan ?? null, false);
     if (refusal === null) return true;
     logger.debug("no rollout is proposed", { version: release.version, reason: refusal });
     return false;
   }
 
   async #advance(step: NonNullable<RolloutTask["step"]>): Promise<boolean> {
-    const { logger, store } = this.#parts;
+    const { logger, records } = this.#parts;
     const { course, operation, revision } = step;
-    const rows = store.read();
+    const rows = records.read();
     if (rows?.operation !== operation || rows.revision !== revision) return false;
     const { plan } = rows;
     const certificate = plan.certificate ?? this.#certificate(operation);
-    if (!(await store.replace({ ...plan, ...course, certificate }, rows))) return false;
+    if (!(await records.replace({ ...plan, ...course, certificate }, rows))) return false;
     if (course.state !== plan.state) {
       const { reason, state } = course;
       logger.info("the rollout goes on", { version: plan.version, state, reason });
@@ -86,12 +86,12 @@ export class RolloutPlanner {
     latest: RolloutPlan | null,
     byOperator: boolean,
   ): Promise<string | null> {
-    const { arch, clock, logger, part, store } = this.#parts;
+    const { arch, clock, logger, part, records } = this.#parts;
     if (latest !== null && !hasEnded(latest)) {
       const isSame = latest.kind === "update" && latest.digest === release.digest;
       return isSame ? null : `the rollout of ${latest.version} is under way`;
     }
-    const running = store.running();
+    const running = records.running();
     const core = release.targets.find((one) => one.arch === arch)?.coreSha256;
     const isHere = core === undefined || core === part.view().running.coreSha256;
     if (isHere && running.every((version) => version === release.version)) {
@@ -99,12 +99,12 @@ export class RolloutPlanner {
     }
     const apart = versionProblem(release.version, running);
     if (apart !== null) return apart;
-    if (!byOperator && store.wasPlanned(release.digest)) {
+    if (!byOperator && records.wasPlanned(release.digest)) {
       return `there was a rollout of ${release.version} before; \`mycelium update plan\` begins another`;
     }
     const operation = await this.#decisions.open("release", release.version, DECISION_TIMES);
     const plan = updatePlan(release, { operation, nowMs: clock.wallMs() });
-    if (!(await store.create(plan, latest))) throw planRaced();
+    if (!(await records.create(plan, latest))) throw planRaced();
     logger.info("a rollout is proposed", { version: release.version, operation });
     return null;
   }

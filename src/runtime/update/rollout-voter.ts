@@ -39,18 +39,18 @@ export class RolloutVoter {
 
   /** Only for steps towards the channel's current version, so that a lying node cannot propose an old one. */
   #agreesByItself({ kind, subject }: OpenStatement): boolean {
-    const { config, store, watch } = this.#parts;
+    const { config, records, watch } = this.#parts;
     if (config.updateApproval !== "auto") return false;
     if (kind === "rollback") return true;
     const channel = watch.channelVersion(subject);
-    return channel !== null && isTowards(subject, store.running(), channel);
+    return channel !== null && isTowards(subject, records.running(), channel);
   }
 
   async #onRelease(version: string): Promise<Vote | null> {
-    const { arch, part, store, watch } = this.#parts;
+    const { arch, part, records, watch } = this.#parts;
     const found = await watch.release(version);
     if (found === null) return null;
-    const apart = versionProblem(version, store.running());
+    const apart = versionProblem(version, records.running());
     if (apart !== null) return against(apart);
     const target = found.targets.find((one) => one.arch === arch);
     const { floor } = part.view();
@@ -61,8 +61,8 @@ export class RolloutVoter {
   }
 
   #onRollback({ operation, subject }: OpenStatement): Vote | null {
-    const { arch, part, store } = this.#parts;
-    const plan = store.read()?.plan;
+    const { arch, part, records } = this.#parts;
+    const plan = records.read()?.plan;
     if (plan?.operation !== operation || plan.kind !== "rollback") return null;
     const { version, cores, only } = plan;
     const digest = rollbackDigest(version, cores, only);

@@ -9,11 +9,11 @@ import { ReleaseWatch } from "./release-watch.ts";
 import { RolloutLoop } from "./rollout-loop.ts";
 import { RolloutOperator } from "./rollout-operator.ts";
 import { RolloutPlanner } from "./rollout-planner.ts";
-import { RolloutStore } from "./rollout-store.ts";
+import { RolloutRecords } from "./rollout-records.ts";
 import { RolloutVoter } from "./rollout-voter.ts";
 
 export class Rollouts {
-  readonly store: RolloutStore;
+  readonly records: RolloutRecords;
   readonly watch: ReleaseWatch;
   readonly #loop: RolloutLoop;
   /** Null on nodes that are not validators, as is the operator. */
@@ -22,9 +22,9 @@ export class Rollouts {
 
   constructor(options: RolloutOptions) {
     const wake = () => this.wake();
-    this.store = new RolloutStore(options);
-    this.watch = new ReleaseWatch(options, this.store, wake);
-    const parts = { ...options, store: this.store, watch: this.watch };
+    this.records = new RolloutRecords(options);
+    this.watch = new ReleaseWatch(options, this.records, wake);
+    const parts = { ...options, records: this.records, watch: this.watch };
     if (options.view.isValidator) {
       const voter = new RolloutVoter(parts);
       const vote = voter.vote.bind(voter);
@@ -58,7 +58,7 @@ export class Rollouts {
 
   /** The latest plan; null before the first. */
   plan(): RolloutPlan | null {
-    return this.store.read()?.plan ?? null;
+    return this.records.read()?.plan ?? null;
   }
 
   decision(operation: number): Decision | undefined {

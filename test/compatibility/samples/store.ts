@@ -37,7 +37,7 @@ import {
   txEnd,
   watchCodec,
 } from "../../../src/runtime/store/rpc.ts";
-import { RemoteLane } from "../../../src/runtime/store/transactions/gateway-transaction.ts";
+import { RemoteLane } from "../../../src/runtime/store/transactions/interactive-transaction.ts";
 import type { Form, Sample } from "../sample.ts";
 import {
   configuration,
@@ -145,7 +145,7 @@ function rpc(
   return { name, form, writers: [writer], write, read };
 }
 
-const LANE = "runtime/store/transactions/gateway-transaction.ts RemoteLane";
+const LANE = "runtime/store/transactions/interactive-transaction.ts RemoteLane";
 const messageSamples: readonly Sample[] = [
   rpc(
     "store submit answer",

@@ -243,7 +243,7 @@ test("a node can be removed although a shard then has no quorum, and the lost sh
   // `lone` comes first and cannot be reached, which must not cost `pair` its backup.
   const all = await mycelium(["backup", lab.directory, "--state", asked.state]);
   expect(all).toMatchObject({ status: 1, out: expect.stringContaining("of pair, checked") });
-  expect(all.error).toMatch(/backed up but lone\..*`mycelium shard drop lone --yes/);
+  expect(all.error).toMatch(/backed up except lone\..*`mycelium shard drop lone --yes/);
   for (const name of removal.lost) await asked.command("shard", "drop", name, "--yes");
 });
 

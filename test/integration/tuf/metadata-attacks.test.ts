@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { MetadataStore } from "../../../src/adapters/release/metadata-store.ts";
+import { MetadataDirectory } from "../../../src/adapters/release/metadata-directory.ts";
 import { StoreOrigin } from "../../../src/adapters/release/origin.ts";
 import { TufClient } from "../../../src/adapters/release/tuf-client.ts";
 import { fromUtf8, utf8 } from "../../../src/base/index.ts";
@@ -21,7 +21,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 function client(trustedRoot = repository.firstRoot): TufClient {
-  return new TufClient({ store: new MetadataStore(directory), trustedRoot });
+  return new TufClient({ metadata: new MetadataDirectory(directory), trustedRoot });
 }
 
 /** Returns "ok", the reason of the refusal, or any other error. */
@@ -36,9 +36,9 @@ async function refresh(nowMs = NOW_MS): Promise<string> {
 
 /** Returns the versions of the metadata on disk, which the client trusts. */
 function trusted(): Record<string, number> {
-  const store = new MetadataStore(directory);
+  const metadata = new MetadataDirectory(directory);
   const entries = ROLES.flatMap((role) => {
-    const bytes = store.read(role);
+    const bytes = metadata.read(role);
     return bytes === null ? [] : [[role, JSON.parse(fromUtf8(bytes)).signed.version]];
   });
   return Object.fromEntries(entries);

@@ -3,7 +3,7 @@ import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { MetadataStore } from "../../../src/adapters/release/metadata-store.ts";
+import { MetadataDirectory } from "../../../src/adapters/release/metadata-directory.ts";
 import { StoreOrigin } from "../../../src/adapters/release/origin.ts";
 import { TufClient } from "../../../src/adapters/release/tuf-client.ts";
 import { errorCodeOf } from "../../../src/base/index.ts";
@@ -100,8 +100,8 @@ test("a mirror cannot make a client trust a mixture of releases, or an older one
       for (const step of plan) {
         past.change(step.change);
         const mirror = new StoreOrigin(async (path) => past.read(path, step.answer));
-        const store = new MetadataStore(directory);
-        const client = new TufClient({ store, trustedRoot: past.repository.firstRoot });
+        const metadata = new MetadataDirectory(directory);
+        const client = new TufClient({ metadata, trustedRoot: past.repository.firstRoot });
         try {
           const found = await client.refresh(mirror, NOW_MS);
           const channel = await found.find(CHANNEL);
@@ -113,13 +113,13 @@ test("a mirror cannot make a client trust a mixture of releases, or an older one
           const isRefused = tufReasonOf(error) !== undefined || errorCodeOf(error) === "TOO_LARGE";
           if (!isRefused) throw error;
         }
-        const root = store.rootVersions().at(-1) ?? 0;
+        const root = metadata.rootVersions().at(-1) ?? 0;
         expect(root).toBeGreaterThanOrEqual(highestRoot);
         highestRoot = root;
       }
       // With an honest mirror the client always recovers.
-      const store = new MetadataStore(directory);
-      const client = new TufClient({ store, trustedRoot: past.repository.firstRoot });
+      const metadata = new MetadataDirectory(directory);
+      const client = new TufClient({ metadata, trustedRoot: past.repository.firstRoot });
       const found = await client.refresh(past.repository.origin, NOW_MS);
       expect(found.version).toBe(past.repository.versions.timestamp);
       fs.rmSync(directory, { recursive: true });

@@ -75,12 +75,12 @@ export class QuorumLoss {
     const deaf = left.filter(() => isAll || this.#random.below(2) === 0);
     for (const a of doomed) for (const b of deaf) network.block(a.node, b.node);
     for (let count = 0; count < LAST_WRITE_COUNT; count++) {
-      const gateway = this.#world
-        .gateways()
+      const clientNode = this.#world
+        .clientNodes()
         .find(({ process }) => doomed.some(({ processName }) => processName === process));
       const token = `last-${count}`;
-      if (gateway === undefined) break;
-      if (await this.#client.writeThrough(gateway, `append ${LIST} ${token}`)) {
+      if (clientNode === undefined) break;
+      if (await this.#client.writeThrough(clientNode, `append ${LIST} ${token}`)) {
         this.#acknowledged.push(token);
       }
     }

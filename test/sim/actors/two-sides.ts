@@ -117,22 +117,22 @@ export class TwoSides {
 
   async #write(sides: readonly Side[]): Promise<void> {
     for (const { acknowledged, machines, name } of sides) {
-      const gateway = this.#world
-        .gateways()
+      const clientNode = this.#world
+        .clientNodes()
         .find(({ process }) => machines.some(({ processName }) => processName === process));
       const token = `${name}-${acknowledged.length}-${this.#random.below(1_000_000)}`;
-      if (gateway === undefined) continue;
+      if (clientNode === undefined) continue;
       // Sent to this node only, because the other side would treat it as another request.
       const request = {
         ...{ id: asRequestId(token), role: "write" as const },
         program: programOf([`append ${LIST} ${token}`]),
       };
-      const outcome = await ask(gateway, () => gateway.service.write(request), {
+      const outcome = await ask(clientNode, () => clientNode.service.write(request), {
         sleep: (delayMs) => this.#world.sleep(delayMs),
         violated: (what) => this.#world.violated(what),
         certain: new Set(),
       });
-      this.#world.trace.add("~", `${token} through ${gateway.process} -> ${outcome.kind}`);
+      this.#world.trace.add("~", `${token} through ${clientNode.process} -> ${outcome.kind}`);
       if (outcome.kind === "ok") acknowledged.push(token);
     }
   }

@@ -11,7 +11,7 @@ import type { Operation } from "../checks/linearizability.ts";
 import { type Askable, ask, type Outcome } from "./ask.ts";
 
 /** A node's process, as its clients see it. */
-export interface Gateway extends Askable {
+export interface ClientNode extends Askable {
   readonly service: SqlService;
 }
 
@@ -21,7 +21,7 @@ export interface WorkloadOptions {
   readonly nowMs: () => number;
   readonly sleep: (delayMs: number) => Promise<void>;
   /** The running nodes. */
-  readonly gateways: () => readonly Gateway[];
+  readonly clientNodes: () => readonly ClientNode[];
   readonly note: (client: string, what: string) => void;
   /** Called at once when a promise is broken. */
   readonly violated: (what: string) => void;
@@ -90,8 +90,8 @@ export class Client {
   }
 
   /** A write through one node, which is added to the history. True if it was acknowledged. */
-  async writeThrough(gateway: Gateway, sql: string): Promise<boolean> {
-    return this.#write([sql], gateway);
+  async writeThrough(clientNode: ClientNode, sql: string): Promise<boolean> {
+    return this.#write([sql], clientNode);
   }
 
   async #act(): Promise<void> {
@@ -169,20 +169,20 @@ export class Client {
     return dice === 1 ? "now pin/now" : `schema pin/s${this.#random.below(4)}`;
   }
 
-  #gateway(): Gateway | null {
-    const running = this.#options.gateways();
+  #clientNode(): ClientNode | null {
+    const running = this.#options.clientNodes();
     return running[this.#random.below(running.length)] ?? null;
   }
 
   async #read(statements: string[], consistency: Consistency): Promise<readonly string[] | null> {
-    const gateway = this.#gateway();
-    if (gateway === null) return null;
+    const clientNode = this.#clientNode();
+    if (clientNode === null) return null;
     const callMs = this.#options.nowMs();
     const quorumWasAsked = this.#options.watchQuorum();
-    const outcome = await this.#ask(gateway, (service) =>
+    const outcome = await this.#ask(clientNode, (service) =>
       service.read(programOf(statements), { role: "read", consistency, deadlineMs: DEADLINE_MS }),
     );
-    this.#note(gateway, statements, outcome);
+    this.#note(clientNode, statements, outcome);
     if (outcome.kind !== "ok") return null;
     if (consistency.level === "strong") this.#mustRestOnQuorum(quorumWasAsked(), statements);
     const answers = answersOf(outcome.value);
@@ -191,7 +191,7 @@ export class Client {
       this.#record({ client: this.#name, callMs, returnMs, program: statements, answers });
     } else {
       const maxStaleMs = consistency.level === "bounded" ? consistency.maxStaleMs : null;
-      const { process } = gateway;
+      const { process } = clientNode;
       const value = answers[0] ?? "-";
       const read = { client: this.#name, process, callMs, returnMs, value, maxStaleMs };
       this.#options.history.weakReads.push(read);
@@ -208,20 +208,20 @@ export class Client {
     );
   }
 
-  async #write(statements: string[], first: Gateway | null): Promise<boolean> {
+  async #write(statements: string[], first: ClientNode | null): Promise<boolean> {
     const id = asRequestId(`${this.#name}-${++this.#requestCount}`);
     const request = { id, role: "write" as const, program: programOf(statements) };
     const operation = this.#begin(statements);
     let isUncertain = false;
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const gateway = attempt === 0 && first !== null ? first : this.#gateway();
-      if (gateway === null) {
+      const clientNode = attempt === 0 && first !== null ? first : this.#clientNode();
+      if (clientNode === null) {
         await this.#options.sleep(500);
         continue;
       }
       const quorumWasAsked = this.#options.watchQuorum();
-      const outcome = await this.#ask(gateway, (service) => service.write(request));
-      this.#note(gateway, [id, ...statements], outcome);
+      const outcome = await this.#ask(clientNode, (service) => service.write(request));
+      this.#note(clientNode, [id, ...statements], outcome);
       if (outcome.kind === "ok") {
         this.#mustRestOnQuorum(quorumWasAsked(), statements);
         this.#end(operation, outcome.value);
@@ -243,11 +243,11 @@ export class Client {
     first: ProgramResult,
   ): Promise<void> {
     const isAlwaysKept = statements.every((sql) => /^(append|incr|set|random|now) /.test(sql));
-    const gateway = this.#gateway();
-    if (!isAlwaysKept || gateway === null || failedWith(first, "SQLITE_FULL")) return;
+    const clientNode = this.#clientNode();
+    if (!isAlwaysKept || clientNode === null || failedWith(first, "SQLITE_FULL")) return;
     await this.#options.sleep(this.#random.below(3_000));
-    const outcome = await this.#ask(gateway, (service) => service.write(request));
-    this.#note(gateway, ["again", request.id], outcome);
+    const outcome = await this.#ask(clientNode, (service) => service.write(request));
+    this.#note(clientNode, ["again", request.id], outcome);
     if (outcome.kind !== "ok") return;
     const [told, again] = [answersOf(first).join("; "), answersOf(outcome.value).join("; ")];
     if (told === again) return;
@@ -261,23 +261,23 @@ export class Client {
    * transaction, unless its COMMIT was on its way.
    */
   async #transaction(): Promise<void> {
-    const gateway = this.#gateway();
-    if (gateway === null) return;
+    const clientNode = this.#clientNode();
+    if (clientNode === null) return;
     const table = this.#table();
     const key = `${table}/${this.#pickKey()}`;
-    const begun = await this.#ask(gateway, (service) => service.begin("write", "write"));
+    const begun = await this.#ask(clientNode, (service) => service.begin("write", "write"));
     if (begun.kind !== "ok") return;
     const transaction = begun.value;
     const operation = this.#begin([`get ${key}`]);
     const answers: string[] = [];
     const patienceMs = this.#random.below(3) === 0 ? 5 + this.#random.below(300) : null;
     const step = async (sql: string): Promise<Step> => {
-      const asked = this.#ask(gateway, () => transaction.step(programOf([sql]), 1_000));
+      const asked = this.#ask(clientNode, () => transaction.step(programOf([sql]), 1_000));
       const left: Outcome<ProgramResult> = { kind: "unknown", code: "hung up" };
       const outcome = await (patienceMs === null
         ? asked
         : Promise.race([asked, this.#options.sleep(patienceMs).then(() => left)]));
-      this.#note(gateway, ["tx", sql], outcome);
+      this.#note(clientNode, ["tx", sql], outcome);
       if (outcome.kind !== "ok") return outcome.kind;
       if (TRANSACTION_ENDS.some((code) => failedWith(outcome.value, code))) return "refused";
       answers.push(...answersOf(outcome.value));
@@ -285,7 +285,7 @@ export class Client {
     };
     const abandon = () => {
       this.#forget(operation);
-      return this.#ask(gateway, () => transaction.close());
+      return this.#ask(clientNode, () => transaction.close());
     };
     if ((await step("begin")) !== "ok") return void (await abandon());
     if ((await step(`get ${key}`)) !== "ok") return void (await abandon());
@@ -297,14 +297,15 @@ export class Client {
     operation.program = [`get ${key}`, `set ${key} ${value}`];
     const committed = await step("commit");
     if (committed === "refused") return void (await abandon());
-    if (committed === "unknown") return void (await this.#ask(gateway, () => transaction.close()));
+    if (committed === "unknown")
+      return void (await this.#ask(clientNode, () => transaction.close()));
     operation.answers = answers.slice(1, 3);
     operation.returnMs = this.#options.nowMs();
   }
 
-  #ask<T>(gateway: Gateway, call: (service: SqlService) => Promise<T>): Promise<Outcome<T>> {
+  #ask<T>(clientNode: ClientNode, call: (service: SqlService) => Promise<T>): Promise<Outcome<T>> {
     const { sleep, violated } = this.#options;
-    return ask(gateway, () => call(gateway.service), { sleep, violated, certain: CERTAIN });
+    return ask(clientNode, () => call(clientNode.service), { sleep, violated, certain: CERTAIN });
   }
 
   /**
@@ -352,9 +353,9 @@ export class Client {
     if (isModelled(operation.program)) this.#options.history.operations.push(operation);
   }
 
-  #note<T>(gateway: Gateway, asked: readonly string[], outcome: Outcome<T>): void {
+  #note<T>(clientNode: ClientNode, asked: readonly string[], outcome: Outcome<T>): void {
     const told = outcome.kind === "ok" ? shown(outcome.value) : `${outcome.kind} ${outcome.code}`;
-    this.#options.note(this.#name, `${gateway.process} [${asked.join("; ")}] -> ${told}`);
+    this.#options.note(this.#name, `${clientNode.process} [${asked.join("; ")}] -> ${told}`);
   }
 }
 

@@ -130,7 +130,7 @@ export interface Room {
   readonly neededBytes: number;
 }
 
-/** `reserveBytes` stay free. What an unfinished file already takes is not counted again. */
+/** Computes free and needed disk space. `reserveBytes` must stay free, and the space of an unfinished file is not counted again. */
 export async function roomFor(
   directory: string,
   sizeBytes: number,

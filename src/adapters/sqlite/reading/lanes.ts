@@ -1,4 +1,4 @@
-/** How senders share reader processes. */
+/** Shares the reader processes out among the clients. */
 
 import { MyceliumError, SpentTime } from "../../../base/index.ts";
 import type { Clock } from "../../../ports/index.ts";

@@ -58,7 +58,7 @@ export function encodeAnswer(work: () => readonly Uint8Array[]): readonly Uint8A
   }
 }
 
-/** Throws the reader's error. */
+/** Decodes a reader's answer, and throws the error if it is one. */
 export function decodeAnswer(frame: Uint8Array): Uint8Array {
   const bytes = frame.subarray(1);
   if (frame[0] === DONE) return bytes;

@@ -16,7 +16,7 @@ import { SQLITE_AUTH, SQLITE_INTERRUPT, SQLITE_READONLY, sqlError } from "../sql
 /** Compiling nested views may take 2^n steps. It is ended this long after the deadline, and no statement begins. */
 export const LATE_MS = 500;
 
-/** With so many columns, SQLite may plan a statement for 0.3 s, which nothing stops. So it needs this time at least. */
+/** With this many columns SQLite may plan a statement for 0.3 s, and nothing can stop that. So the statement needs at least `timeMs`. */
 const PLANNED = { columnCount: 2_500, timeMs: 500 };
 
 const JSON_FUNCTION = /^(?:json|->)/i;

@@ -28,7 +28,7 @@ const NAMES = `SELECT group_concat(name, ' ') FROM (
 /** A statement without such a text cannot add or remove one of these names. PERF: so most schema changes need no look. */
 export const MAY_BE_RESERVED = /mycelium|pragma|json|dbstat/i;
 
-/** Before a change: names of the store's own objects and of those that refer to them, as one text. */
+/** The names of the store's own objects and of those that refer to them, as one text, taken before a change. */
 export type SchemaBefore = string;
 
 export class ReservedNames {

@@ -19,7 +19,7 @@ const RESULT_SIZE_MAX = 16 * 1_048_576;
 const ROW_SIZE_MAX = 10 * 1_048_576;
 /** Names of columns are in memory several times as text, while long rows stay packed. */
 const COLUMNS_SIZE_MAX = 4 * 1_048_576;
-/** After so many bytes of rows and names of columns, garbage is collected, with the statements that nobody keeps. */
+/** After this many bytes of rows and column names, garbage is collected, including statements that are not cached. */
 const LITTERING_SIZE = 4 * 1_048_576;
 /** Approximate size of a piece, for statements that are read in pieces. */
 const PIECE_SIZE = 2 * 1_048_576;

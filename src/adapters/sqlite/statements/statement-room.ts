@@ -23,7 +23,7 @@ import { givenBytes } from "./row-reader.ts";
 
 const MIB = 1_048_576;
 const READER_BYTES = 38 * MIB;
-/** A reader ends when it has grown by so much more: SQLite has long steps, in which nothing can stop it. */
+/** A reader ends when it exceeds its limit by this much, because SQLite has long steps in which nothing else can stop it. */
 const READER_GRACE_BYTES = 4 * MIB;
 const WRITER_BYTES = 41 * MIB;
 const WRITER_AND_ARGUMENTS_BYTES = 54 * MIB;
@@ -80,7 +80,7 @@ const SHORT_BYTES_MAX = MIB / 8;
 
 /** Limits how far a request may grow the schema. PERF: measuring reads all definitions, so one measurement serves many short ones. */
 export class SchemaRoom {
-  /** At least so many bytes are free. Set it to 0 when a rollback may have brought back what was dropped. */
+  /** At least this many bytes are free. Set it to 0 when a rollback may have brought back dropped objects. */
   leftBytes = 0;
 
   /** Whether this statement, which has run, has made the schema too large. */

@@ -1,5 +1,5 @@
 /**
- * A small world for rollouts under one seed: nodes with slots, a replicated store of which each node sees a prefix,
+ * A small world for rollouts under one seed: nodes with slots, replicated records of whose history each node sees a prefix,
  * leaders that change, crashes, partitions, lost and late writes, releases that fail in every way. Time goes in steps.
  */
 
@@ -28,7 +28,7 @@ const CONFIRM_MS = 60_000;
 /** `lost`: the machine never comes back from the switch. */
 export type Behaviour = "good" | "crashes" | "hangs" | "unhealthy" | "lost";
 
-interface Store {
+interface Records {
   readonly plan: RolloutPlan;
   readonly revision: number;
   readonly reports: ReadonlyMap<NodeId, { readonly seq: number; readonly report: NodeReport }>;
@@ -36,7 +36,7 @@ interface Store {
 
 interface Machine {
   readonly id: NodeId;
-  /** How much of the store's history it has applied. */
+  /** How much of the records' history it has applied. */
   applied: number;
   downUntilMs: number;
   connected: boolean;
@@ -58,7 +58,7 @@ export class RolloutSimulation {
   readonly machines: readonly Machine[];
   readonly groups: readonly GroupVoters[];
   readonly behaviour: Behaviour;
-  readonly history: Store[];
+  readonly history: Records[];
   readonly broken: string[] = [];
   nowMs = 0;
   faults = true;
@@ -85,8 +85,8 @@ export class RolloutSimulation {
     this.history = [{ plan, revision: 1, reports: new Map() }];
   }
 
-  get store(): Store {
-    return this.history[this.history.length - 1] as Store;
+  get records(): Records {
+    return this.history[this.history.length - 1] as Records;
   }
 
   get voterCount(): number {
@@ -94,7 +94,7 @@ export class RolloutSimulation {
   }
 
   get ended(): boolean {
-    return hasEnded(this.store.plan);
+    return hasEnded(this.records.plan);
   }
 
   /** Ten seconds, in which everybody does something, or not. */
@@ -122,7 +122,7 @@ export class RolloutSimulation {
       machine.connected = true;
       if (machine.downUntilMs < Number.POSITIVE_INFINITY) machine.downUntilMs = this.nowMs;
     }
-    if (this.store.plan.state === "paused") this.#command("resume");
+    if (this.records.plan.state === "paused") this.#command("resume");
   }
 
   #any(): Machine {
@@ -167,10 +167,13 @@ export class RolloutSimulation {
   }
 
   /** A write of a machine: null when it did not get to the log, which the machine may or may not learn. */
-  #write(machine: Machine, change: (store: Store) => Store | null): "ok" | "unknown" | "refused" {
+  #write(
+    machine: Machine,
+    change: (records: Records) => Records | null,
+  ): "ok" | "unknown" | "refused" {
     if (!machine.connected || this.#leader === null) return "refused";
     if (this.faults && this.random.below(10) === 0) return "unknown";
-    const next = change(this.store);
+    const next = change(this.records);
     if (next === null) return "refused";
     this.history.push(next);
     return this.faults && this.random.below(10) === 0 ? "unknown" : "ok";
@@ -178,18 +181,18 @@ export class RolloutSimulation {
 
   #drive(machine: Machine): void {
     this.#catchUp(machine);
-    const seen = this.history[machine.applied] as Store;
+    const seen = this.history[machine.applied] as Records;
     const world = this.#worldOf(machine, seen);
     const next = stepRollout(seen.plan, world);
     if (next === seen.plan) return;
-    this.#write(machine, (store) =>
-      store.revision === seen.revision
-        ? { ...store, plan: next, revision: store.revision + 1 }
+    this.#write(machine, (records) =>
+      records.revision === seen.revision
+        ? { ...records, plan: next, revision: records.revision + 1 }
         : null,
     );
   }
 
-  #worldOf(machine: Machine, seen: Store): RolloutWorld {
+  #worldOf(machine: Machine, seen: Records): RolloutWorld {
     const unseenMs = (node: NodeId) => {
       const one = this.#machine(node);
       return this.#serves(one) ? 0 : Math.max(1, this.nowMs - one.lastSeenMs);
@@ -219,7 +222,7 @@ export class RolloutSimulation {
   }
 
   #act(machine: Machine): void {
-    const seen = this.history[machine.applied] as Store;
+    const seen = this.history[machine.applied] as Records;
     this.#prove(machine);
     const { attempted, id: node } = machine;
     const facts = { node, attempted, arch: "x64", view: viewOf(machine) } as const;
@@ -232,14 +235,14 @@ export class RolloutSimulation {
     if (duty === "switch") this.#claim(machine, seen, report);
   }
 
-  #report(machine: Machine, seen: Store, report: NodeReport): void {
+  #report(machine: Machine, seen: Records, report: NodeReport): void {
     const known = seen.reports.get(machine.id)?.report;
     if (JSON.stringify(report) === JSON.stringify(known)) return;
     const seq = ++machine.seq;
-    const outcome = this.#write(machine, (store) => withReport(store, seq, report));
+    const outcome = this.#write(machine, (records) => withReport(records, seq, report));
     if (outcome !== "unknown" || this.random.below(2) === 0) return;
     // A write that was given up may still come, later.
-    this.#write(this.machines[0] as Machine, (store) => withReport(store, seq, report));
+    this.#write(this.machines[0] as Machine, (records) => withReport(records, seq, report));
   }
 
   #stage(machine: Machine): void {
@@ -247,13 +250,13 @@ export class RolloutSimulation {
     if (machine.progress >= 100) machine.standby = NEW;
   }
 
-  #claim(machine: Machine, seen: Store, report: NodeReport): void {
+  #claim(machine: Machine, seen: Records, report: NodeReport): void {
     const draining: NodeReport = { ...report, phase: "draining" };
     const seq = ++machine.seq;
-    const outcome = this.#write(machine, (store) => {
-      if (store.revision !== seen.revision || !mayClaim(store.plan, machine.id)) return null;
-      const claimed = withReport(store, seq, draining);
-      return claimed === null ? null : { ...claimed, revision: store.revision + 1 };
+    const outcome = this.#write(machine, (records) => {
+      if (records.revision !== seen.revision || !mayClaim(records.plan, machine.id)) return null;
+      const claimed = withReport(records, seq, draining);
+      return claimed === null ? null : { ...claimed, revision: records.revision + 1 };
     });
     if (outcome !== "ok") return;
     machine.attempted = seen.plan.id;
@@ -276,7 +279,7 @@ export class RolloutSimulation {
   /** Those who switch, with those the plan counts as offline, leave every group its quorum, if it can be left. */
   #check(): void {
     const switching = this.machines.filter((one) => one.switching).map(({ id }) => id);
-    const offline = this.store.plan.nodes.filter(({ phase }) => phase === "offline");
+    const offline = this.records.plan.nodes.filter(({ phase }) => phase === "offline");
     const down = new Set([...switching, ...offline.map(({ node }) => node)]);
     for (const voters of this.groups) {
       const weight = (list: typeof voters) => list.reduce((sum, one) => sum + one.weight, 0);
@@ -316,10 +319,10 @@ export class RolloutSimulation {
   }
 
   #command(command: "pause" | "resume" | "abort"): void {
-    const { plan, revision } = this.store;
+    const { plan, revision } = this.records;
     const verdict = commandRollout(plan, command);
     if (verdict.ok)
-      this.history.push({ ...this.store, plan: verdict.plan, revision: revision + 1 });
+      this.history.push({ ...this.records, plan: verdict.plan, revision: revision + 1 });
   }
 }
 
@@ -342,9 +345,9 @@ function newMachine(id: NodeId): Machine {
   };
 }
 
-function withReport(store: Store, seq: number, report: NodeReport): Store | null {
-  if ((store.reports.get(report.node)?.seq ?? 0) >= seq) return null;
-  return { ...store, reports: new Map(store.reports).set(report.node, { seq, report }) };
+function withReport(records: Records, seq: number, report: NodeReport): Records | null {
+  if ((records.reports.get(report.node)?.seq ?? 0) >= seq) return null;
+  return { ...records, reports: new Map(records.reports).set(report.node, { seq, report }) };
 }
 
 function viewOf(machine: Machine): NodeUpdateView {

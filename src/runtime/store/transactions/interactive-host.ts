@@ -1,6 +1,6 @@
 /**
  * Interactive transactions on the leader: runs their statements while they have the writer. Between their turns the
- * leader stores nothing about them; their gateways remember the statements and send them again for the next turn.
+ * leader stores nothing about them; their clients' nodes remember the statements and send them again for the next turn.
  */
 
 import { errorCodeOf, MyceliumError, type NodeId, present } from "../../../base/index.ts";

@@ -36,7 +36,7 @@ export interface InteractiveSession extends Turn {
   hold: Hold | null;
   /** Null before its first turn. */
   context: BatchContext | null;
-  /** Whether its COMMIT or ROLLBACK has run, so that it only waits for its gateway to seal it. */
+  /** Whether its COMMIT or ROLLBACK has run, so that it only waits for its client's node to seal it. */
   isEnded: boolean;
   isBusy: boolean;
   /** Whether its client has gone; the turn then ends after the running statement. */
@@ -149,7 +149,7 @@ export class InteractiveLane {
   #pauseMaxMs(session: InteractiveSession): number {
     const { interactivePausesMs } = this.#limits;
     if (this.#wantedSinceMs === null) return Math.max(UNWANTED_PAUSE_MS, session.workMs);
-    // Only the gateway's message is missing, which no client can delay.
+    // Only the message of the client's node is missing, which no client can delay.
     if (session.isEnded) return interactivePausesMs;
     // Waiting as long as a repetition would take costs at most twice as much as the better choice.
     const pauseMs = Math.max(this.#patienceMs(session), session.workMs);

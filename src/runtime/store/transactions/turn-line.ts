@@ -71,7 +71,7 @@ export class TurnLine {
   readonly #actions: LineActions;
   /** In order of arrival. */
   readonly #waiting = new Map<Turn, { readonly sinceMs: number; timer: Timer }>();
-  /** Those of them that run beside the writer first. */
+  /** The waiting turns that are being rehearsed beside the writer. */
   readonly #rehearsing = new Set<Turn>();
   /** By client: when one of its transactions last ended with a conflict. */
   readonly #lostAtMs = new Map<string, number>();

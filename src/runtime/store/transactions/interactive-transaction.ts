@@ -1,5 +1,5 @@
 /**
- * An interactive writing transaction on its gateway, which remembers all its statements. It uses the leader's writer
+ * An interactive writing transaction on its client's node, which remembers all its statements. It uses the leader's writer
  * in turns. Between them the leader knows nothing about it, so it survives a change of leader. A large transaction is
  * not remembered and gets only one turn. It ends with COMMIT, ROLLBACK, a conflict with other writes, or `close`.
  */
@@ -52,7 +52,7 @@ interface TransactionParts {
   readonly noQuorum: (cause: unknown) => MyceliumError;
   /** The connection to the current leader; null if there is none. */
   readonly laneToLeader: () => TransactionLane | null;
-  /** The memory that all transactions of a gateway use together. */
+  /** The memory that all transactions of a node use together. */
   readonly kept: { sizeBytes: number };
 }
 
@@ -272,7 +272,7 @@ function joined(begin: Program, program: Program): Program {
   return connection === undefined ? { steps } : { steps, connection };
 }
 
-// How a gateway's interactive transaction reaches the leader, on this node or another.
+// How an interactive transaction reaches the leader, on this node or another.
 
 export interface TransactionLane {
   step(step: TransactionStep): Promise<TransactionAnswer>;

@@ -16,7 +16,7 @@ export interface RolloutRows extends PlanRevision {
   readonly reports: ReadonlyMap<NodeId, NodeReport>;
 }
 
-export class RolloutStore {
+export class RolloutRecords {
   readonly #system: RolloutOptions["system"];
   readonly #view: RolloutOptions["view"];
   /** Caches the last decoded plan with its source, because most changes of the shard are about other things. */

@@ -11,7 +11,7 @@ import { diskError, writeDurablySync } from "../../disk/index.ts";
 const ROOTS = "roots";
 const TIME = "time";
 
-export class MetadataStore {
+export class MetadataDirectory {
   readonly #directory: string;
 
   /** The directory is created (mode 0700) with its first file, so that a node can start with a full disk. */
