@@ -77,7 +77,7 @@ export function logStoreConformance(
     });
 
   describe(`${name} as a LogStore`, () => {
-    check("a new logStore holds no groups", async ({ logStore }) => {
+    check("a new log holds no groups", async ({ logStore }) => {
       expect(await logStore.open()).toEqual([]);
     });
 
