@@ -24,7 +24,7 @@ const settingsCodec = codec(assignedSettingsShape, "settings");
 const METHOD = "settings/take";
 const ASK_MS = 5_000;
 const LOOK_MS = 500;
-/** A node that is ready for so long keeps new settings. */
+/** A node keeps new settings once it has been ready with them for this long. */
 const READY_MS = 3_000;
 const TRIAL_MS = 60_000;
 const STARTS_MAX = 2;
@@ -34,7 +34,7 @@ const STARTS_MAX = 2;
  */
 const CHANGES_MAX = 12;
 const HOUR_MS = 3_600_000;
-/** Of all nodes together; the oldest are forgotten. */
+/** This many changes are remembered for all nodes together; the oldest are forgotten. */
 const CHANGES_KEPT = 1_000;
 /**
  * The managers tell one node after the other. If a hostile validator tells all at once, they must not all start again at once: each waits

@@ -43,7 +43,7 @@ export const ERROR_CODES = [
   "CONFLICT",
   // An interactive transaction's turn is over.
   "SET_ASIDE",
-  // The leader has a write and has not got to it yet. Its gateway asks again.
+  // The leader has a write and has not got to it yet. The client's node asks again.
   "STILL_WAITING",
   "READ_ONLY",
   // What the caller may not do or sent wrongly.
@@ -100,7 +100,7 @@ export function present<T>(value: T | undefined | null, what: string): T {
   return value;
 }
 
-/** For the `default` of a switch that covers every case. */
+/** Call this in the `default` of a switch that covers every case. */
 export function unreachable(value: never): never {
   throw new InvariantError(`unreachable case: ${String(value)}`);
 }
@@ -124,7 +124,7 @@ export async function unlessRefused<T>(
   }
 }
 
-/** What `read` returns; null if it throws MALFORMED, after a call of `refused`. */
+/** Returns the result of `read`. If that throws MALFORMED, this calls `refused` and returns null. */
 export function unlessMalformed<T>(read: () => T, refused = () => {}): T | null {
   try {
     return read();

@@ -18,7 +18,7 @@ export type ReplicaId = Branded<string, "ReplicaId">;
 export type Term = Branded<number, "Term">;
 /** Position in a Raft log; the first entry has 1. */
 export type LogIndex = Branded<number, "LogIndex">;
-/** Chosen by a client or gateway, unique for ever, at most 64 characters. */
+/** Chosen by a client or its node, unique for ever, at most 64 characters. */
 export type RequestId = Branded<string, "RequestId">;
 
 export const asNodeId = (value: string): NodeId => value as NodeId;
@@ -46,7 +46,7 @@ export function shortId(id: string): string {
   return id.length <= SHORT_ID_LENGTH ? id : `…${id.slice(-SHORT_ID_LENGTH)}`;
 }
 
-/** What people call a node: its name, or the end of its id if it has none or shares it with another one. */
+/** Returns a node's name for messages, or the end of its id if it has no name or shares it with another node. */
 export function calledNode(
   id: string,
   all: readonly { readonly id: string; readonly name: string }[],

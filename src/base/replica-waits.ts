@@ -1,4 +1,4 @@
-/** What callers wait for at a replica: a leader of its group, and a log index that is applied. */
+/** Lets callers wait at a replica until its group has a leader, or until a log index is applied. */
 
 import { errorCodeOf, MyceliumError } from "./errors.ts";
 import type { LogIndex, NodeId } from "./ids.ts";
@@ -25,8 +25,8 @@ export function isRetried(code: string): boolean {
 }
 
 /**
- * How many leaders may vanish while they have a request. It may be what ends them, and the next one would end, too; but when
- * the first vanishes, its other requests must not be lost.
+ * A request is given up after this many leaders have vanished with it, because it may be the cause and would end the next one, too. One is
+ * not enough, because the other requests that the first leader had must not be lost.
  */
 export const LEADERS_LOST_MAX = 2;
 

@@ -9,7 +9,7 @@ import { backgroundPid, startInBackground, stopInBackground } from "./background
 import { hasSystemdUnit, SYSTEM_STATE, UNIT } from "./state-directory.ts";
 
 export interface Service {
-  /** For people: "the systemd unit mycelium.service". */
+  /** Its name in messages, such as "the systemd unit mycelium.service". */
   readonly name: string;
   readonly isRunning: boolean;
   /** Resolves when the agent answers. */
@@ -18,7 +18,7 @@ export interface Service {
   stop(): Promise<void>;
 }
 
-/** Null when the node has neither: it is then run by hand with `mycelium run`. */
+/** Finds the service that runs the node. Returns null if there is none, and the node is run by hand with `mycelium run`. */
 export function serviceOf(
   stateDirectory: string,
   environment: Readonly<Record<string, string | undefined>>,

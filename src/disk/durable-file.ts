@@ -116,7 +116,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EPIPE: "the program that reads it has ended",
 };
 
-/** In words for people, what the operating system refused and what to do; undefined for other errors. */
+/** Describes for people what the operating system refused and what to do; undefined for other errors. */
 export function systemReasonOf(error: unknown): string | undefined {
   return REASONS[systemCodeOf(error) ?? ""];
 }
@@ -151,7 +151,7 @@ export function writeFullySync(descriptor: number, bytes: Uint8Array): void {
   }
 }
 
-/** What went wrong with a file, as an expected error: "Cannot ACTION: ...". */
+/** Turns a failed file operation into an expected error: "Cannot ACTION: ...". */
 export function diskError(action: string, cause: unknown): MyceliumError {
   if (cause instanceof MyceliumError) return cause;
   const reason = systemReasonOf(cause) ?? `${reasonOf(cause)}; check the disk`;

@@ -18,7 +18,7 @@ export interface BucketAccess {
 
 /** S3's size limit for one request. */
 const SIZE_BYTES_MAX = 5 * 2 ** 30;
-/** Of an error. */
+/** Size limit for the body of an error answer. */
 const ANSWER_SIZE_BYTES_MAX = 65_536;
 const NAMES_MAX = 1_000_000;
 /** How long an upload's signature is valid, in seconds, and so how long it may take. */
@@ -120,7 +120,7 @@ export class BucketPlace implements CopyPlace {
   }
 }
 
-/** Ends soon after so many bytes, because a wrong service can send without end. */
+/** Stops soon after `sizeBytes`, because a faulty service can send without end. */
 async function* untilOver(sizeBytes: number, pieces: AsyncIterable<Uint8Array>) {
   let leftBytes = sizeBytes;
   for await (const piece of pieces) {

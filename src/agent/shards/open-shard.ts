@@ -124,7 +124,7 @@ export async function openSystem(
   };
 }
 
-/** `isBack`: see `OpenGroup`. */
+/** Opens this node's replica of a shard. `OpenGroup` explains `isBack`. */
 export async function openShard(
   group: GroupId,
   parts: ReplicaParts,
@@ -196,7 +196,7 @@ function shardOptions(
   };
 }
 
-/** What a replica needs to know about other nodes and their clocks. */
+/** Gives a replica the facts that it needs about other nodes and their clocks. */
 function surroundingsOf(group: GroupId, { clocks, consensus, links }: ReplicaParts) {
   return {
     clockOffMs: () => clocks.aheadOfAllMs(),

@@ -72,14 +72,14 @@ export async function inNewNode<T>(
   }
 }
 
-/** A node deletes what it finds under its own names, and people call their folders `files` or `log`, too. */
+/** Refuses a directory with other people's folders named `files`, `log` and so on, because a node would delete their content. */
 function assertNothingInTheWay(directory: StateDirectory, command: string): void {
   const found = directory.isNew ? OWN_NAMES.filter((name) => directory.has(name)) : [];
   if (found.length === 0) return;
   directory.discard();
   throw new MyceliumError(
     "STATE_FOREIGN",
-    `Cannot ${command}: ${directory.path} has ${found.join(", ")}, which a node would replace by its own; choose a ` +
+    `Cannot ${command}: ${directory.path} has ${found.join(", ")}, which a node would replace with its own files; choose a ` +
       `directory for it alone, as --state ${directory.file("mycelium")}`,
   );
 }

@@ -101,7 +101,7 @@ export const backupCommand = command({
   },
 });
 
-/** A shard that fails does not cost the others their copies. Throws at the end if any has failed. */
+/** Backs up each shard, and continues if one fails. Throws at the end if any has failed. */
 async function backUpEach(
   shards: readonly string[],
   backUp: (shard: string) => Promise<void>,
@@ -110,6 +110,6 @@ async function backUpEach(
   for (const shard of shards) await unlessRefused(backUp(shard), (why) => failed.set(shard, why));
   const [cause] = failed.values();
   if (cause === undefined) return;
-  const message = `All shards are backed up but ${[...failed.keys()].join(", ")}. ${cause.message}`;
+  const message = `All shards are backed up except ${[...failed.keys()].join(", ")}. ${cause.message}`;
   throw new MyceliumError(cause.code, message, { cause });
 }

@@ -96,7 +96,7 @@ export const deployCommand = command({
     "mycelium service deploy shop --route /buy   the directory's package.json names the module",
     "mycelium service deploy shop --route shop.example.org   all that asks a node by this name",
     "mycelium service deploy web.ts --instances each --memory 128M --set MAIL=me@example.com",
-    "mycelium service deploy clock.ts --together home   one process for all that are deployed so",
+    "mycelium service deploy clock.ts --together home   run it in the shared process home",
   ],
   args: {
     ...SOURCE_ARG,
@@ -196,7 +196,7 @@ function asVersion(
   return new Uint8Array(concatBytes(code, utf8(comments)));
 }
 
-/** Throws BAD_ARGUMENT. */
+/** Applies `--together` or `--alone` to a service's settings. Throws BAD_ARGUMENT. */
 function withSharing(settings: Service["settings"], { alone, together }: How): Service["settings"] {
   const { [TOGETHER]: _, ...others } = settings;
   if (together === undefined) return alone === true ? others : settings;
@@ -207,7 +207,7 @@ function withSharing(settings: Service["settings"], { alone, together }: How): S
   );
 }
 
-/** What a service printed until it first ended. */
+/** Returns the lines that a service has printed so far, without those of Mycelium itself. */
 async function firstLinesOf(client: LocalClient, name: string): Promise<readonly string[]> {
   const lines: string[] = [];
   const add = (line: string) => !line.includes("  mycelium: ") && lines.push(line) > 0;

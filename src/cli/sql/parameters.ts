@@ -7,7 +7,7 @@ import { literal } from "./value-text.ts";
 
 export const PARAMETER_USAGE = "set NAME VALUE|unset NAME|list|clear";
 
-/** Returns what the command prints. */
+/** Runs `.parameter`, and returns its output. */
 export async function parameterCommand(
   session: SqlSession,
   [action, name, value, ...rest]: readonly string[],
@@ -31,7 +31,7 @@ export async function parameterCommand(
   return "";
 }
 
-/** As sqlite3 has it: an expression, or a text if it is none. */
+/** Evaluates a parameter's value as sqlite3 does: as an expression, or else as a text. */
 async function evaluated(
   session: SqlSession,
   text: string,

@@ -30,16 +30,16 @@ export interface RowFrame {
   readonly tail: string;
 }
 
-/** As items of a list. */
+/** Frames rows as the items of a JSON list. */
 export const IN_LIST: RowFrame = { head: "[", between: "],[", tail: "]" };
-/** As entries of a cursor. */
+/** Frames rows as the entries of a cursor, one per line. */
 export const AS_LINES: RowFrame = {
   head: '{"type":"row","row":[',
   between: ']}\n{"type":"row","row":[',
   tail: "]}\n",
 };
 
-/** All pieces share one buffer: use each before asking for the next. */
+/** Yields rows as pieces of JSON. All pieces share one buffer, so use each before asking for the next. */
 export function* piecesOfRows(rows: PackedRows, frame: RowFrame): Generator<Uint8Array> {
   const { bytes, width, length } = rows;
   const json = new JsonPiece();

@@ -82,7 +82,7 @@ const NO_READS: readonly ReadState[] = [];
 const NO_MESSAGES: readonly Message[] = [];
 
 export class RaftNode {
-  /** Only to be read by others. */
+  /** Other code may read this state, but must not change it. */
   readonly state: Readonly<RaftState>;
   readonly #raft: RaftState;
   /** Entries that were handed out and not reported as applied yet, oldest first. */
@@ -323,7 +323,7 @@ export class RaftNode {
 
   // Outputs.
 
-  /** What the host can do now. Call it until it is empty, and again after the next input. */
+  /** Returns the work that the host can do now. Call it until it is empty, and again after the next input. */
   takeReady(): Ready {
     const raft = this.#raft;
     if (raft.role === "leader") sendToAll(raft);

@@ -18,7 +18,7 @@ interface Scope {
   readonly outer: Scope | null;
   /** The names of its common table expressions. PERF: few have any. */
   expressions: Set<string> | null;
-  /** What the commas at this point separate; null if that does not matter. */
+  /** The kind of list that commas separate at this point; null if that does not matter. */
   list: "tables" | "expressions" | null;
 }
 
@@ -42,7 +42,7 @@ const PREFIXES: ReadonlySet<string> = new Set([";", "explain", "query", "plan"])
 /** Stands for each number and parameter. */
 const VALUE = "?";
 const QUOTES = "'\"`[";
-/** Common table expressions are looked for in so many parentheses around a name. */
+/** Common table expressions are looked for in this many levels of parentheses around a name. */
 const DEPTH_MAX = 100;
 
 /** Tokens that are read at once: a long text has a million. */

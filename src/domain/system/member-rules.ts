@@ -231,9 +231,9 @@ function changeOwn(
 }
 
 /**
- * Who may vote on removing a member, and how many votes are needed.
- * More than half of the other validators of tiers 0 and 1 must agree, and at least two, so that no single one removes
- * an equal. Tier 2 has no vote, because one hostile validator of tier 1 could invite any number of them.
+ * Returns the members that may vote on removing a member, and how many votes are needed. More than half of the other validators of tiers 0
+ * and 1 must agree, and at least two, so that no single one removes an equal. Tier 2 has no vote, because one hostile validator of tier 1
+ * could invite any number of them.
  */
 export function removalVote(state: SystemState, node: NodeId) {
   const others = [...state.members.values()].filter(
@@ -299,8 +299,8 @@ function withoutOldest(revoked: SystemState["revoked"]): SystemState["revoked"] 
 // Changes of the state when members are gone for good.
 
 /**
- * If no validator of tier 0 is left, all those of the next tier take its place. Otherwise a network whose first
- * machine was replaced could never admit voters again.
+ * Moves the validators of the next tier up if none of tier 0 is left. Otherwise a network whose first machine was replaced could never
+ * admit voters again.
  */
 export function withHeirs(state: SystemState): SystemState {
   const validators = [...state.members.values()].filter(({ id }) => validatorIn(state, id));

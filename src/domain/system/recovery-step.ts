@@ -62,15 +62,15 @@ export type RecoveryStep =
   | { readonly kind: "wait"; readonly forMs: number }
   /** The others have continued without this node, which can take over their data. */
   | { readonly kind: "follow"; readonly node: NodeId }
-  /** That node is linked with a node that does not answer here, which is therefore alive. */
+  /** `node` is linked with a node that does not answer here, so that one is alive. */
   | { readonly kind: "alive"; readonly node: NodeId }
-  /** That node has more data, or may lead while this one may not. */
+  /** `node` has more data, or may lead while this node may not. */
   | { readonly kind: "elsewhere"; readonly node: NodeId | null }
   | { readonly kind: "begin"; readonly lost: readonly NodeId[] };
 
 /** How long to wait until the leader of the others is linked. */
 const LEADER_WAIT_MS = 5_000;
-/** More than a restart or replugging a cable takes. */
+/** Recovery is allowed after this long without a quorum, which is longer than a restart or replugging a cable takes. */
 export const RECOVERABLE_AFTER_MS = 60_000;
 
 export function recoveryStep(input: RecoveryInput): RecoveryStep {

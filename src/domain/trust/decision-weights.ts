@@ -23,12 +23,12 @@ export interface DecisionBound {
 
 /** With fewer voters no liar can be tolerated, whatever the weights. */
 const DECIDERS_FOR_LIARS = 4;
-/** If there are more members, the heaviest vote. */
+/** Limit for participants. If there are more members, those with the highest weights vote. */
 export const PARTICIPANTS_MAX = 255;
 
 /**
- * Who votes, with levelled weights, sorted by id. With four or more voters none has a third of the total. With fewer
- * all have the same weight, so that no single node can block the others.
+ * Returns the voters with levelled weights, sorted by id. With four or more voters none has a third of the total. With fewer all have the
+ * same weight, so that no single node can block the others.
  */
 export function decisionParticipants(raw: ReadonlyMap<NodeId, number>): readonly Participant[] {
   const heaviest = [...raw]
@@ -95,7 +95,7 @@ function isFair(weights: readonly number[]): boolean {
 /** A member that may vote. */
 export interface Decider {
   readonly node: NodeId;
-  /** Before levelling. */
+  /** The member's weight before levelling. */
   readonly weight: number;
   readonly joinedAtMs: number;
 }
@@ -106,7 +106,7 @@ export interface Decider {
  */
 const JOIN_TOLERANCE_MS = 60_000;
 
-/** What is wrong with the participants, or null. `hasLeft` says whether a node was a member earlier. */
+/** Describes the problem with the participants; null if there is none. `hasLeft` says whether a node was a member earlier. */
 export function frozenProblem(
   frozen: readonly Participant[],
   openedAtMs: number,
@@ -137,7 +137,7 @@ export const TIER_BASE_WEIGHT: Readonly<Record<TrustTier, number>> = { 0: 4, 1: 
 /** Largest factor that an operator can set (VALIDATOR_WEIGHT). */
 export const VALIDATOR_WEIGHT_MAX = 100;
 
-/** An integer from 1 on. */
+/** Returns a member's vote weight, an integer of at least 1. */
 export function voteWeight(tier: TrustTier, validatorWeight: number): number {
   const fits =
     Number.isInteger(validatorWeight) &&

@@ -1,6 +1,6 @@
 /**
  * Drives rollouts: says what has to be done next, from what one node knows. The managers ask a node for these facts and tell it
- * the next task (`src/management/updates.ts`); without managers the core does the same (`src/runtime/update/rollout-loop.ts`).
+ * the next task (`src/management/updates.ts`); without managers the agent does the same (`src/runtime/update/rollout-loop.ts`).
  */
 
 import type { NodeId } from "../../base/index.ts";
@@ -34,7 +34,7 @@ export const rolloutFactsShape = object({
       verdict: verdictShape,
     }),
   ),
-  /** What the nodes last said of themselves, about any plan. */
+  /** The last report of each node, whichever plan it is about. */
   reports: list(reportShape, NODES_MAX),
   /** The node whose view this is. */
   driver: nodeShape,

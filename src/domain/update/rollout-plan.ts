@@ -72,7 +72,7 @@ const planNodeShape = object({
   reason: reasonShape,
 });
 
-/** What changes while the rollout goes on. */
+/** The fields of a plan that change while the rollout goes on. */
 const courseFields = {
   state: planStateShape,
   /** Why the plan is in this state, or what it waits for; may be empty. */
@@ -105,7 +105,7 @@ const planFields = {
   ...courseFields,
   createdAtMs: timeShape,
 };
-/** Without its certificate, which only nodes need. */
+/** A plan without its certificate, which only nodes need. */
 export const barePlanShape = object(planFields);
 const planShape = object({
   ...planFields,

@@ -7,7 +7,7 @@ import type { MyceliumError, NodeId } from "../../base/index.ts";
 import type { ProgramResult } from "../../domain/sql/index.ts";
 import type { LongWork } from "./transactions/writer-time.ts";
 
-/** Requests that a gateway has sent together. */
+/** Requests that one node has sent together. */
 export interface Bundle {
   readonly payload: Uint8Array;
   readonly requestCount: number;
@@ -23,7 +23,7 @@ export interface WriteTask {
   readonly position: number;
   /** Whether it is known to need a transaction of its own. */
   alone: boolean;
-  /** What it had to wait for. */
+  /** The long work for which this request had to wait. */
   heldUpBy: LongWork | null;
   readonly resolve: (result: ProgramResult) => void;
   /** NOT_LEADER means certainly not applied; OUTCOME_UNKNOWN that it may have been or still will be. */
@@ -42,7 +42,7 @@ class Line {
 }
 
 export class WriteQueue {
-  /** Those that wait, the one first whose turn is next. */
+  /** The queue of each node with waiting requests. The node whose turn is next comes first. */
   readonly #lines = new Map<NodeId, Line>();
   #hadLarge = false;
   #count = 0;

@@ -16,12 +16,12 @@ import { SQLITE_AUTH, SQLITE_INTERRUPT, SQLITE_READONLY, sqlError } from "../sql
 /** Compiling nested views may take 2^n steps. It is ended this long after the deadline, and no statement begins. */
 export const LATE_MS = 500;
 
-/** With so many columns, SQLite may plan a statement for 0.3 s, which nothing stops. So it needs this time at least. */
+/** With this many columns SQLite may plan a statement for 0.3 s, and nothing can stop that. So the statement needs at least `timeMs`. */
 const PLANNED = { columnCount: 2_500, timeMs: 500 };
 
 const JSON_FUNCTION = /^(?:json|->)/i;
 
-/** What statements do, as the authorizer saw it. */
+/** The actions of statements that the authorizer has noticed. */
 export interface Seen {
   /** Tables that they and their triggers write to. */
   readonly written: readonly string[];
@@ -63,7 +63,7 @@ export class Gate {
     }
   }
 
-  /** Of the statements that were compiled since the last call. */
+  /** Returns the actions of the statements that were compiled since the last call. */
   takeSeen(): Seen {
     const seen = { written: [...this.#written], usesJson: this.#usesJson };
     this.#written.clear();

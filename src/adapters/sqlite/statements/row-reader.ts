@@ -19,7 +19,7 @@ const RESULT_SIZE_MAX = 16 * 1_048_576;
 const ROW_SIZE_MAX = 10 * 1_048_576;
 /** Names of columns are in memory several times as text, while long rows stay packed. */
 const COLUMNS_SIZE_MAX = 4 * 1_048_576;
-/** After so many bytes of rows and names of columns, garbage is collected, with the statements that nobody keeps. */
+/** After this many bytes of rows and column names, garbage is collected, including statements that are not cached. */
 const LITTERING_SIZE = 4 * 1_048_576;
 /** Approximate size of a piece, for statements that are read in pieces. */
 const PIECE_SIZE = 2 * 1_048_576;
@@ -103,7 +103,7 @@ export function givenBytes({ args, namedArgs }: Statement): number {
   return rowSize([...args, ...namedArgs.map(([, value]) => value)], Buffer.byteLength);
 }
 
-/** What values take in memory. */
+/** Estimates the memory that a row's values take, in bytes. */
 function rowSize(row: readonly SqlValue[], sizeOfText = textSize): number {
   let size = 0;
   for (const value of row) {
@@ -115,8 +115,8 @@ function rowSize(row: readonly SqlValue[], sizeOfText = textSize): number {
 }
 
 /**
- * What a text takes. It is in memory as bytes twice, and in JavaScript, where one with any letter beyond ASCII has two bytes
- * for each: so a third of all three.
+ * Estimates the memory of one copy of a text, as the average of three copies: two as UTF-8 bytes, and one in JavaScript, where a text with
+ * any letter beyond ASCII takes two bytes per letter.
  */
 function textSize(text: string): number {
   const sizeBytes = Buffer.byteLength(text);

@@ -16,10 +16,10 @@ export interface RolloutRows extends PlanRevision {
   readonly reports: ReadonlyMap<NodeId, NodeReport>;
 }
 
-export class RolloutStore {
+export class RolloutRecords {
   readonly #system: RolloutOptions["system"];
   readonly #view: RolloutOptions["view"];
-  /** What was decoded last, and from what. Most changes of the shard are about other things. */
+  /** Caches the last decoded plan with its source, because most changes of the shard are about other things. */
   #plan: { readonly from: SystemState["rollout"]; readonly plan: RolloutPlan } | null = null;
   #reports: {
     readonly from: SystemState["reports"];
