@@ -71,6 +71,7 @@ export {
 } from "./program-codec.ts";
 export { PackedRows, type Row, RowGatherer, type Rows } from "./rows.ts";
 export { StatementSplitter, splitStatements } from "./split-statements.ts";
+export { expressionDepth } from "./expression-depth.ts";
 export { structureLength } from "./structure-length.ts";
 export {
   type ChangePosition,

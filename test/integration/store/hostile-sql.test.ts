@@ -119,6 +119,8 @@ test("SQL that is nested deeper than SQLite's stack is refused, and ends no node
   for (const sql of [
     `WITH v0 AS (SELECT a FROM t), ${parts} INSERT INTO t (b) SELECT a FROM v34`,
     `INSERT INTO t (b) VALUES (1 ${"COLLATE''".repeat(110_000)})`,
+    `UPDATE t SET b = ${"(".repeat(30)}a${`${deep}) COLLATE NOCASE`.repeat(30)}`,
+    `INSERT INTO t (b) VALUES (${"(1,".repeat(100)}1${`${deep})`.repeat(100)})`,
   ]) {
     expect(await write(sql)).toMatchObject({ kind: "error", code: "SQLITE_TOOBIG" });
   }

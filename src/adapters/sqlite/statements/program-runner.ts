@@ -50,6 +50,7 @@ import {
 } from "./statement-cache.ts";
 import {
   isLocalFailure,
+  isTooDeep,
   isTooLongToWrite,
   memoryFor,
   SCHEMA_TOO_LARGE,
@@ -212,6 +213,7 @@ export class ProgramRunner {
     if (this.#parts.capture !== undefined && isTooLongToWrite(statement.sql)) {
       return failed(TOO_LONG);
     }
+    if (isTooDeep(statement.sql)) return failed(STOPPED.depth);
     const known = options.rollbacks?.get(position);
     if (known !== undefined) {
       if (!this.autocommit) this.#transaction.rollback();

@@ -5,6 +5,7 @@
 
 import type { DatabaseSync } from "node:sqlite";
 import {
+  expressionDepth,
   LONG_WRITE_ADVICE,
   type SqlError,
   type Statement,
@@ -58,6 +59,14 @@ export const TOO_LONG: SqlError = sqlError(
 export function isTooLongToWrite(sql: string): boolean {
   if (sql.length <= STRUCTURE_LENGTH_MAX) return false;
   return structureLength(sql, STRUCTURE_LENGTH_MAX) > STRUCTURE_LENGTH_MAX;
+}
+
+/** About as deep as native/stack-limit.h lets views be nested. */
+const DEPTH_MAX = 3_000;
+
+/** Whether SQLite could use up the stack of any thread with this text alone. */
+export function isTooDeep(sql: string): boolean {
+  return sql.length > DEPTH_MAX && expressionDepth(sql, DEPTH_MAX) > DEPTH_MAX;
 }
 
 /**
