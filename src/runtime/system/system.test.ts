@@ -55,3 +55,23 @@ test("no member can use up the commands of another one by having it pass on its 
   expect(await send(honest, "lead", honest)).toBe("NOT_LEADER");
   expect(await send(hostile, "ask", own)).toBe("FORBIDDEN");
 });
+
+test("no member can make an honest leader look as if it held back its own removal", async () => {
+  const [own, honest, hostile] = [keyOf(1), keyOf(2), keyOf(3)];
+  const network = networkOf([own, honest, hostile]);
+  const clock = { monotonicMs: () => 0, wallMs: () => 1, after: () => ({ cancel: () => {} }) };
+  const options = { group: "system", key: own, network, clock } as unknown as SystemOptions;
+  const system = new System(options, { found: null } as unknown as SavedState);
+  const passOn = (author: typeof own) => {
+    const said = { node: own.nodeId };
+    const command = signCommand(author, { network: network.id, seq: 1, type: "remove", said });
+    const answer = system.handle(honest.nodeId, "system/lead", partCodec.encode(command));
+    return answer.catch(errorCodeOf);
+  };
+  for (let count = 0; count < 50; count++) await passOn(keyOf(4));
+  expect(await passOn(keyOf(4))).toBe("OVERLOADED");
+  // Whoever passes this one on shuns a leader that refuses it.
+  expect(await passOn(hostile)).toBe("NOT_LEADER");
+  for (let count = 0; count < 50; count++) await passOn(hostile);
+  expect(await passOn(hostile)).toBe("OVERLOADED");
+});

@@ -155,15 +155,24 @@ export class System {
     return COMPARE_MS;
   }
 
-  /** What a node passes on for others is counted apart, so that they cannot keep it from sending its own commands. */
   #countCommand(from: NodeId, command: SignedPart): void {
     const nowMs = this.#clock.monotonicMs();
     const sizeBytes = command.payload.length;
     const isLarge = sizeBytes > SMALL_SIZE_BYTES;
     const mustWait = isLarge && nowMs < (this.#largeAgainAtMs.get(from) ?? 0);
-    const account = isLarge || authorOf(command) === from ? from : `${from} for others`;
+    const account = isLarge ? from : this.#accountOf(from, command);
     if (!this.#commands.admits(account, nowMs) || mustWait) throw tooOften(from);
     if (isLarge) this.#largeAgainAtMs.set(from, nowMs + sizeBytes / LARGE_BYTES_PER_MS);
+  }
+
+  /**
+   * What a node passes on for others is counted apart, so that they cannot keep it from sending its own commands. So is each
+   * valid wish to remove this leader: the node shuns a leader that refuses one, and others could cause that again and again.
+   */
+  #accountOf(from: NodeId, command: SignedPart): string {
+    const author = authorOf(command);
+    if (author === from) return from;
+    return `${from} for ${this.#system.isAgainstThisNode(command) ? author : "others"}`;
   }
 
   /** Nothing is passed on that the leader would count as a command of this node. */
@@ -259,6 +268,11 @@ export class ReplicatedSystem implements SystemService {
       await this.#search.mayHaveChanged();
     } while (this.#search.mayRetry(deadlineMs));
     throw notDone(command, isUncertain, present(last, "the reason of the last try"));
+  }
+
+  /** Whether the command is a valid wish to remove this node, and not applied yet. */
+  isAgainstThisNode(command: SignedPart): boolean {
+    return this.#removal.concerns(command, this.#options.key.nodeId);
   }
 
   /** Runs a command on the leader. Resolves with its log index once it is applied. */
