@@ -16,6 +16,7 @@ export {
   isReadOnlyKind,
   type StatementKind,
 } from "./classify-statement.ts";
+export { expressionDepth } from "./expression-depth.ts";
 export { type NamedTables, namedTables } from "./named-tables.ts";
 export { withClientLists, withSqliteLists } from "./own-tables.ts";
 export { PackReader } from "./pack-reader.ts";
@@ -71,7 +72,6 @@ export {
 } from "./program-codec.ts";
 export { PackedRows, type Row, RowGatherer, type Rows } from "./rows.ts";
 export { StatementSplitter, splitStatements } from "./split-statements.ts";
-export { expressionDepth } from "./expression-depth.ts";
 export { structureLength } from "./structure-length.ts";
 export {
   type ChangePosition,

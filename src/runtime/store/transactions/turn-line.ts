@@ -75,6 +75,9 @@ export class TurnLine {
   readonly #rehearsing = new Set<Turn>();
   /** By client: when one of its transactions last ended with a conflict. */
   readonly #lostAtMs = new Map<string, number>();
+  /** By client: the number of its last turn. */
+  readonly #lastTurns = new Map<string, number>();
+  #turnCount = 0;
   /** When a quick request was last served. */
   #servedAtMs = Number.NEGATIVE_INFINITY;
   #sizeBytes = 0;
@@ -191,6 +194,8 @@ export class TurnLine {
     if (turn === null || !this.#hadTurn) return null;
     // A transaction stays in the queue while its first statement runs, but it is not late any more.
     this.#waiting.get(turn)?.timer.cancel();
+    if (this.#lastTurns.size >= REMEMBERED_MAX) this.#lastTurns.clear();
+    this.#lastTurns.set(turn.sender, ++this.#turnCount);
     return turn;
   }
 
@@ -279,10 +284,17 @@ export class TurnLine {
   #next(): Turn | null {
     if (this.count === 0 || this.#isOn(this.#rest)) return null;
     const waiting = [...this.#waiting.keys()].filter((turn) => !this.#rehearsing.has(turn));
-    const quick = waiting.find(({ isQuick }) => isQuick) ?? null;
-    const sinceMs = quick === null ? Infinity : (this.#waiting.get(quick)?.sinceMs ?? Infinity);
+    const quickOnes = waiting.filter(({ isQuick }) => isQuick);
+    const quick = this.#mostDue(quickOnes);
+    const sinceMs = (quickOnes[0] && this.#waiting.get(quickOnes[0])?.sinceMs) ?? Infinity;
     if (sinceMs <= this.#longEndedAtMs || this.#isOn(this.#longRest)) return quick;
     return waiting.find((turn) => !turn.isQuick && this.time.mayHold(turn.sender)) ?? quick;
+  }
+
+  /** The first turn of the client whose last one was the longest ago, so that nobody waits behind all transactions of another. */
+  #mostDue(turns: readonly Turn[]): Turn | null {
+    const lastOf = ({ sender }: Turn) => this.#lastTurns.get(sender) ?? 0;
+    return turns.length === 0 ? null : turns.reduce((a, b) => (lastOf(b) < lastOf(a) ? b : a));
   }
 
   /** Whether a quick request waits, or probably comes while a long turn lasts. */
