@@ -16,6 +16,7 @@ export {
   isReadOnlyKind,
   type StatementKind,
 } from "./classify-statement.ts";
+export { expressionDepth } from "./expression-depth.ts";
 export { type NamedTables, namedTables } from "./named-tables.ts";
 export { withClientLists, withSqliteLists } from "./own-tables.ts";
 export { PackReader } from "./pack-reader.ts";
