@@ -56,7 +56,8 @@ test("a manager that has lost its lease without knowing it gives no node setting
     asked.push(name);
     if (!name.startsWith("GET")) throw new MyceliumError("FORBIDDEN", "Cannot do that");
     const settings = { digest: digestOfSettings({}), outweighed: [], refused: null };
-    return { node: { id: "a", name: "attic", role: "validator" }, peers: [], settings };
+    const summary = { node: { id: "a", name: "attic", role: "validator" }, settings };
+    return name === "GET /v1/summaries" ? { nodes: [summary] } : { ...summary, peers: [] };
   };
   const node = { ask, log: () => {}, sql: database.sql } as unknown as ManagerNode;
   const batch = async () => (asked.length === 0 ? [] : Promise.reject(new Error("lost")));

@@ -72,7 +72,7 @@ test("another node's reads take no longer than those of clients here, and end wi
     const { id } = begunCodec.decode(await ask("begin", { ...fresh, mode }));
     await ask("step", { ...long, id });
   }
-  expect(asked.map(({ deadlineMs }) => deadlineMs)).toEqual([500, 500, 900]);
+  expect(asked.map(({ deadlineMs }) => deadlineMs)).toEqual([500, 500, 60 * 90]);
   server.linkDown(MINER);
   await read();
   expect([asked[0], asked[3]].map((one) => one?.client?.signal.aborted)).toEqual([true, false]);
