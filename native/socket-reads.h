@@ -39,7 +39,7 @@ void mycelium_cut_socket(int file, uint64_t id) {
   if (id != 0 && mycelium_socket_id(file) == id) shutdown(file, SHUT_RDWR);
 }
 
-/* For the sockets of the calling thread. 1 when done. */
+/* For the sockets of the calling thread; without `given` they have no limits any more. 1 when done. */
 int mycelium_bound_reads(int32_t *given, int count, void (*more)(int)) {
   allowances = given;
   allowanceCount = count;

@@ -21,10 +21,16 @@ function openNative(guardPath: string) {
   return { ...symbols, askForMore };
 }
 
-export function boundReads(guardPath: string): void {
+/**
+ * From now on each read of this thread writes to this module's memory. Returns a function that ends this, which must be called
+ * if the thread outlives the module, as the test runner's does.
+ */
+export function boundReads(guardPath: string): () => void {
   native ??= openNative(guardPath);
-  const done = native.mycelium_bound_reads(ptr(allowances), FILE_COUNT_MAX, native.askForMore.ptr);
+  const { askForMore, mycelium_bound_reads: bound } = native;
+  const done = bound(ptr(allowances), FILE_COUNT_MAX, askForMore.ptr);
   assert(done === 1, "this runtime reads sockets by another call than recv()");
+  return () => void bound(null, 0, null);
 }
 
 /** Returns the file descriptor of a request's socket. The server's handler must call this before it awaits anything. */

@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { afterAll, expect, test } from "bun:test";
 import { once } from "node:events";
 import { readdirSync } from "node:fs";
 import { connect } from "node:net";
@@ -19,7 +19,7 @@ const host = {
   metrics: new MemoryMetrics(),
 };
 
-boundReads(GUARD_PATH);
+afterAll(boundReads(GUARD_PATH));
 
 /** Serves strangers and the token "valid", and counts what they ask. At /chat a service takes WebSockets and reads nothing. */
 function serve() {
